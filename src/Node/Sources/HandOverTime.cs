@@ -1,6 +1,7 @@
 namespace Weir.Node.Sources;
 
-/// <summary>At a stop, what was read has some time left to be handed on: nobody will send it again.</summary>
+/// <summary>A grace period after a stop, in which data that was already received can still reach the pipeline. Its
+/// sender will not resend it.</summary>
 internal sealed class HandOverTime : IDisposable
 {
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
@@ -8,11 +9,11 @@ internal sealed class HandOverTime : IDisposable
     private readonly CancellationTokenSource _source = new();
     private readonly CancellationTokenRegistration _stop;
 
-    /// <param name="cancel">The stop.</param>
+    /// <param name="cancel">Cancelled at the stop, which starts the grace period.</param>
     public HandOverTime(CancellationToken cancel) => _stop = cancel.UnsafeRegister(
         static state => ((CancellationTokenSource)state!).CancelAfter(Longest), _source);
 
-    /// <summary>Cancelled when that time is over, too.</summary>
+    /// <summary>Cancelled when the grace period has ended.</summary>
     public CancellationToken Token => _source.Token;
 
     public void Dispose()

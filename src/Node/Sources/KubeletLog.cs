@@ -6,7 +6,7 @@ namespace Weir.Node.Sources;
 /// <summary>The kubelet names container logs <c>NAMESPACE_POD_UID/CONTAINER/RESTARTS.log</c>.</summary>
 internal static class KubeletLog
 {
-    /// <summary>What Weir logs while it stops is a few lines. More than this is a backlog.</summary>
+    /// <summary>Weir logs only a few lines while it stops. More unread bytes than this count as a backlog.</summary>
     public const int StopLogBytesMax = 16 * 1024;
 
     // A UUID, or the hash of a static pod.

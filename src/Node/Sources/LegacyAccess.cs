@@ -29,7 +29,8 @@ internal sealed class LegacyAccess(IComponentHost host, ISourcePositions positio
         return [];
     }
 
-    /// <summary>Call it before the source stores anything.</summary>
+    /// <summary>Waits while the positions file is denied on new storage. Must be called before the source stores
+    /// anything.</summary>
     /// <param name="getFile">Returns "" if there is no file. A reload can change the result.</param>
     public async Task WaitAsync(Func<string> getFile, CancellationToken cancel)
     {

@@ -6,12 +6,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
 
-/// <summary>The positions file of Promtail (a path and its offset) or Alloy (a path, labels and their offset), read
-/// once. Cursors of journals and containers are in it, too, under names of their own.</summary>
-/// <remarks>Tolerant: what it does not understand it notes as damage and passes over.</remarks>
+/// <summary>The parsed positions file of Promtail (offsets by path) or Alloy (offsets by path and labels). It also
+/// holds the cursors of journals and containers, under their own keys.</summary>
+/// <remarks>The parser is tolerant: it skips lines that it does not understand, and records them in
+/// <see cref="Damage"/>.</remarks>
 public sealed class LegacyPositions
 {
-    /// <summary>Bytes of a file that is still read: 100,000 entries are about 10 MB.</summary>
+    /// <summary>Maximum size of a positions file. 100,000 entries take about 10 MB.</summary>
     private const long BytesMax = 64 * 1024 * 1024;
 
     private const string PathField = "path: ";
@@ -19,7 +20,7 @@ public sealed class LegacyPositions
     private readonly Dictionary<string, long> _offsets = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _entries = new(StringComparer.Ordinal);
 
-    /// <summary>Why the file, or a line of it, could not be read; null: whole.</summary>
+    /// <summary>Why the file, or a line of it, could not be read. Null if there was no error.</summary>
     public string? Damage { get; private set; }
 
     /// <summary>The file could not be read for lack of permission. That is no damage: see <see cref="LegacyAccess"/>.
@@ -31,18 +32,19 @@ public sealed class LegacyPositions
 
     public int Count => _entries.Count;
 
-    /// <summary>All that the file holds, by path or cursor's name.</summary>
+    /// <summary>All entries of the file, by path or cursor name.</summary>
     public IEnumerable<KeyValuePair<string, string>> Entries => _entries;
 
-    /// <returns>Null: the file does not know the path.</returns>
+    /// <returns>The path's offset, or null if the file has no entry for it.</returns>
     public long? Find(string path) => _offsets.TryGetValue(path, out var offset) ? offset : null;
 
     /// <param name="name">Such as <c>cursor-</c> and a container's id, or a job's name.</param>
-    /// <returns>Null: the file does not know it.</returns>
+    /// <returns>The cursor, or null if the file has no such entry.</returns>
     public string? FindCursor(string name) => _entries.GetValueOrDefault(name);
 
-    /// <summary>A file that is not there is no damage: there was no Promtail.</summary>
-    /// <param name="host">Of whom wants to know; its log tells of damage.</param>
+    /// <summary>Reads the file, and logs a warning if it is damaged or hidden. A missing file is not an
+    /// error.</summary>
+    /// <param name="host">The component on whose behalf the warnings are logged.</param>
     public static LegacyPositions Read(string file, IComponentHost host)
     {
         var positions = Read(file);
@@ -55,7 +57,7 @@ public sealed class LegacyPositions
         return positions;
     }
 
-    /// <summary>A file that is not there holds nothing.</summary>
+    /// <summary>Reads the file. A missing file gives an empty result.</summary>
     public static LegacyPositions Read(string file)
     {
         var positions = new LegacyPositions();
@@ -83,14 +85,15 @@ public sealed class LegacyPositions
 
     internal void Parse(IEnumerable<string> lines)
     {
-        string? path = null; // of a key that has lines of its own
+        string? path = null; // the path of a multi-line key that awaits its value
         foreach (var line in lines)
         {
             var text = line.AsSpan().Trim();
             if (text.IsEmpty || text[0] == '#' || text is "positions:" or "positions: {}" or "---") continue;
             if (text.StartsWith("? "))
             {
-                // Alloy's keys are a path and labels. Promtail's are a path, written so when it has over 128 bytes.
+                // Alloy's keys are a path and labels. Promtail's are a path, which has this syntax if it is over 128
+                // bytes.
                 var key = text[2..].Trim();
                 path = Unquote(key.StartsWith(PathField) ? key[PathField.Length..] : key);
             }
@@ -117,7 +120,7 @@ public sealed class LegacyPositions
             return;
         }
 
-        // Alloy may know one path with several label sets: the furthest behind counts, so nothing is left out.
+        // Alloy may store one path with several label sets. Use the lowest offset, so that no lines are skipped.
         path = AbsolutePath.Of(path);
         _offsets[path] = _offsets.TryGetValue(path, out var known) ? Math.Min(known, offset) : offset;
     }

@@ -8,7 +8,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Where a source listens: <c>host:port</c>; without a host, on every address.</summary>
+/// <summary>A listen address, <c>host:port</c>. An empty host means all addresses.</summary>
 internal sealed record ListenAddress(string Host, int Port)
 {
     /// <param name="text">A host may be a name, an IPv4 address or an IPv6 address in brackets.</param>
@@ -25,19 +25,19 @@ internal sealed record ListenAddress(string Host, int Port)
         return true;
     }
 
-    /// <exception cref="SocketException">The name has no address.</exception>
+    /// <exception cref="SocketException">The host name cannot be resolved.</exception>
     public async Task<IPEndPoint> ResolveAsync(CancellationToken cancel)
     {
         if (Host.Length == 0) return new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, Port);
         if (IPAddress.TryParse(Host, out var address)) return new IPEndPoint(address, Port);
         var addresses = await Dns.GetHostAddressesAsync(Host, cancel);
-        // As most programs do: the IPv4 address of a name that has both.
+        // Prefer IPv4 if the name has both kinds of address, as most programs do.
         var chosen = Array.Find(addresses, one => one.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0];
         return new IPEndPoint(chosen, Port);
     }
 
     /// <summary>Takes over the socket that systemd holds for this address, or binds one.</summary>
-    /// <exception cref="SocketException">The address is taken, or not of this host.</exception>
+    /// <exception cref="SocketException">The address is in use, or does not belong to this host.</exception>
     /// <exception cref="ComponentException">systemd holds another address of the port.</exception>
     public static Socket Bind(
         IPEndPoint endpoint, SocketType type, ProtocolType protocol, HandedSockets? systemd = null)

@@ -17,10 +17,11 @@ internal sealed class ListenSocket : IDisposable
         _bound = (Bound)lease.Socket;
     }
 
-    /// <summary>Do not dispose it: the next listener may need it.</summary>
+    /// <summary>The socket. Callers must not dispose it, because the next listener may need it.</summary>
     public Socket Socket => _bound.Socket;
 
-    /// <summary>Stays with the socket, so that each drop is counted once.</summary>
+    /// <summary>The counter of dropped datagrams. It belongs to the socket, so that each drop is counted
+    /// once.</summary>
     public SocketDrops Drops => _bound.Drops;
 
     /// <summary>The configured address, with its name resolved.</summary>
@@ -32,7 +33,7 @@ internal sealed class ListenSocket : IDisposable
     /// <inheritdoc cref="PortTable.Lease.HasSuccessor"/>
     public bool HasSuccessor => _lease.HasSuccessor;
 
-    /// <exception cref="SocketException">The address is taken, or not of this host.</exception>
+    /// <exception cref="SocketException">The address is in use, or does not belong to this host.</exception>
     /// <exception cref="ComponentException">systemd holds another address of the port.</exception>
     public static async Task<ListenSocket> OpenAsync(
         IComponentHost host, ListenAddress address, ProtocolType protocol, CancellationToken cancel)

@@ -3,24 +3,26 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Records what a listener does with its senders' data, and decides when that is a fault. Any thread.
-/// </summary>
+/// <summary>Records whether a listener accepts its senders' data, and decides when failures become a fault.
+/// Thread-safe.</summary>
 internal sealed class ListenerProgress(TimeProvider time)
 {
-    /// <summary>Fewer rejections in a row are somebody's experiment.</summary>
+    /// <summary>Minimum number of consecutive rejections for a fault. Fewer are probably a manual test.</summary>
     private const int RejectionsMin = 3;
 
-    /// <summary>Longer than a burst or a port scan.</summary>
+    /// <summary>Failures count as sustained after this time, which is longer than a burst or a port scan.</summary>
     private static readonly TimeSpan Sustained = TimeSpan.FromMinutes(1);
 
-    /// <summary>The longest backoff of Loki's clients.</summary>
+    /// <summary>A streak of rejections ends after a gap this long, which is the longest backoff of Loki's
+    /// clients.</summary>
     private static readonly TimeSpan RejectionGapMax = TimeSpan.FromMinutes(5);
 
-    /// <summary>A sender that was rejected for a minute and then pauses has not recovered. Accepted data ends its
-    /// problem at once.</summary>
+    /// <summary>The longer gap that ends a sustained streak, because a sender that only pauses has not recovered.
+    /// Accepted data ends the streak at once.</summary>
     private static readonly TimeSpan SustainedRejectionGapMax = TimeSpan.FromHours(1);
 
-    /// <summary>The longest backoff of OpenTelemetry's exporters.</summary>
+    /// <summary>A streak of deferrals ends after a gap this long, which is the longest backoff of OpenTelemetry's
+    /// exporters.</summary>
     private static readonly TimeSpan DeferralGapMax = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
@@ -47,7 +49,8 @@ internal sealed class ListenerProgress(TimeProvider time)
     /// <summary>A request had data, and none of it was stored.</summary>
     public void Reject(Fault fault) => Extend(ref _rejected, fault, RejectionGapMax, SustainedRejectionGapMax);
 
-    /// <summary>Port scans cause this too, so it counts only when it continues.</summary>
+    /// <summary>Records a failed handshake. Port scans cause these too, so only sustained failures are a
+    /// fault.</summary>
     public void FailHandshake(string sender, string? error = null) => Extend(
         ref _unconnected, ListenerFaults.HandshakeFailed.Create(sender).With("error", error), RejectionGapMax);
 
@@ -58,7 +61,7 @@ internal sealed class ListenerProgress(TimeProvider time)
     public void Overflow(string address, int limit) =>
         Extend(ref _overflowed, ListenerFaults.TooManyConnections.Create(address).With("limit", limit), Sustained);
 
-    /// <summary>Includes a connection or a queue until the result is disposed.</summary>
+    /// <summary>Adds the unread data of a connection or queue to the progress, until the result is disposed.</summary>
     /// <param name="measure">Returns null if nothing is unread. Calls never overlap.</param>
     public IDisposable Track(Func<UnreadData?> measure)
     {

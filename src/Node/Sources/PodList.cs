@@ -3,12 +3,12 @@ namespace Weir.Node.Sources;
 /// <summary>A component that can discover pods.</summary>
 internal interface IPodDiscovery
 {
-    /// <summary>Null if it discovers other objects.</summary>
+    /// <summary>The discovered pods, or null if the component discovers other kinds of object.</summary>
     PodList? Pods { get; }
 }
 
-/// <summary>The pods that a discovery exports or has just lost, by the UIDs in the names of their log folders. It tells
-/// a deleted pod from one that a relabeling rule drops. Any thread.</summary>
+/// <summary>The current and recently deleted pods of a discovery, by the UIDs in the names of their log folders. It
+/// distinguishes a deleted pod from one that a relabeling rule drops. Thread-safe.</summary>
 internal sealed class PodList(TimeProvider time)
 {
     /// <summary>Twice the default grace period. A pod that only stops matching a selector looks deleted too.</summary>

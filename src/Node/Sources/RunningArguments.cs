@@ -1,17 +1,17 @@
 namespace Weir.Node.Sources;
 
-/// <summary>The arguments with which a component runs, until others take their place. One applies, one runs; any
-/// thread reads.</summary>
+/// <summary>Holds a component's current arguments, and restarts its loop when they are replaced. One caller replaces
+/// them and one runs the loop. Any thread may read them.</summary>
 internal sealed class RunningArguments<T>
     where T : class
 {
     private volatile Entry? _current;
 
-    /// <summary>Null before any were applied.</summary>
+    /// <summary>The current arguments, or null before the first are applied.</summary>
     public T? Current => _current?.Arguments;
 
-    /// <param name="goesOn">What runs goes on, and sees the new ones as <see cref="Current"/>; else it begins anew with
-    /// them.</param>
+    /// <param name="goesOn">If true, the loop keeps running, and sees the new arguments in <see cref="Current"/>. If
+    /// false, it restarts with them.</param>
     public async ValueTask ReplaceAsync(T arguments, bool goesOn)
     {
         var before = _current;
@@ -19,8 +19,8 @@ internal sealed class RunningArguments<T>
         if (!goesOn && before is not null) await before.Replaced.CancelAsync();
     }
 
-    /// <summary>Runs with the arguments, and again when that has ended or others have taken their place.</summary>
-    /// <exception cref="InvalidOperationException">There are none yet.</exception>
+    /// <summary>Runs a loop with the current arguments, and restarts it when it ends or they are replaced.</summary>
+    /// <exception cref="InvalidOperationException">No arguments have been applied yet.</exception>
     public async Task RunAsync(Func<T, CancellationToken, Task> run, CancellationToken cancel)
     {
         while (true)
@@ -34,7 +34,7 @@ internal sealed class RunningArguments<T>
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                // Others have taken their place: begin again with those.
+                // The arguments were replaced. Restart with the new ones.
             }
         }
     }

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Weir.Node.Sources;
 
-/// <summary>A sender's IP address, without its port, in a form that costs nothing to compare.</summary>
+/// <summary>A sender's IP address without its port, in a form that is cheap to compare.</summary>
 internal readonly record struct SenderAddress(UInt128 Bits, bool IsV6)
 {
     // struct sockaddr_in: family, port, address; sockaddr_in6: family, port, flow, address.

@@ -15,7 +15,7 @@ internal sealed class SocketDrops(Socket socket)
     private uint _drops;
     private uint _counted;
 
-    /// <returns>Those since the last call.</returns>
+    /// <returns>The number of datagrams dropped since the last call.</returns>
     public long Take()
     {
         lock (_gate)
@@ -41,7 +41,7 @@ internal sealed class SocketDrops(Socket socket)
         }
         catch (Exception unknown) when (unknown is SocketException or ObjectDisposedException)
         {
-            // The kernel does not tell, or the socket is closed.
+            // The kernel does not support the option, or the socket is closed.
         }
     }
 }

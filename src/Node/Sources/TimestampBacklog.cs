@@ -3,13 +3,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Measures the backlog of a log whose size is unknown, as the time between the entry in hand and the log's
-/// last entry. Any thread. All timestamps are Unix nanoseconds.</summary>
+/// <summary>Measures the backlog of a log of unknown size, as the time between the entry being sent and the log's last
+/// entry. Thread-safe. All timestamps are Unix nanoseconds.</summary>
 internal sealed class TimestampBacklog(TimeProvider time)
 {
     private const long PerMillisecond = 1_000_000;
 
-    /// <summary>Only a reader that is further behind the clock causes a request for the log's last entry.</summary>
+    /// <summary>The log's last entry is looked up only if the reader is further behind the clock than this.</summary>
     private const long BehindMin = 8 * UnixNanoseconds.PerSecond;
 
     /// <summary>A shorter wait for data is a gap in the transfer, and not the end of the log.</summary>
@@ -37,7 +37,7 @@ internal sealed class TimestampBacklog(TimeProvider time)
         NoteContact();
     }
 
-    /// <summary>The reader has no data in hand.</summary>
+    /// <summary>Notes that the reader is waiting for data.</summary>
     public void NoteWaiting()
     {
         lock (_gate) _waitingSince ??= time.GetTimestamp();

@@ -11,7 +11,7 @@ internal sealed record FormerTarget((string Path, int Slot) Reader, Label[] Labe
 
 /// <summary>Finds the paths that the last run followed and that no longer exist. No glob finds them, so nothing else
 /// would look for the rest of their lines.</summary>
-/// <param name="isExcluded">The rest of such a path is not wanted any more.</param>
+/// <param name="isExcluded">Returns true for paths whose remaining lines are no longer wanted.</param>
 /// <param name="wake">Pulsed when the search has ended.</param>
 internal sealed class VanishedFiles(
     string component, ISourcePositions positions, LogFileSystem fileSystem, Predicate<string> isExcluded,
@@ -59,7 +59,7 @@ internal sealed class VanishedFiles(
 
         return vanished;
 
-        // A file that was moved to another target is read on by that target's tail.
+        // If a file was moved to another target, that target's tail continues it.
         bool IsLeftOver(SourcePosition position) => ReadPart.Of(position) is { Place.IsDone: false } read
             && !present[read.Place.Identity].Any(facts => read.IsFrom(facts));
     }

@@ -5,7 +5,8 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Sources.Files;
 
 /// <summary>One glob, with its last result and the watches on its folders.</summary>
-/// <remarks>The thread that scans it owns it meanwhile. Any thread may read the properties and faults.</remarks>
+/// <remarks>During a scan, the scanning thread owns this object. Any thread may read the properties and
+/// faults.</remarks>
 internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProvider time, WakeSignal wake)
     : IDisposable
 {
@@ -33,14 +34,16 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     /// <param name="paths">The files that were targets before this glob was configured.</param>
     public GlobResult Inherit(IEnumerable<string> paths) => _inherited ??= query.Filter(paths);
 
-    /// <summary>It was removed while its scan hangs. If a reload restores it, its files are out of date.</summary>
+    /// <summary>Clears the results of a glob that was removed while its scan hangs. They would be stale if a reload
+    /// restored the glob.</summary>
     public void ForgetFiles()
     {
         _result = null;
         _inherited = null;
     }
 
-    /// <summary>Scans that hang have left no thread for it, so it is reported like them.</summary>
+    /// <summary>Marks the glob as skipped because hung scans occupy all threads. It is reported as hanging
+    /// too.</summary>
     public void Postpone()
     {
         if (!_isPostponed) _hangs.SetAccessing(true);
@@ -59,7 +62,8 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
             var found = query.Find(youngerThan, fileSystem);
             if (!Watch(found.Folders)) return found;
 
-            // Names may have appeared before their folder was watched. If they are folders, the same holds for them.
+            // Scan again, because names may have appeared before their folder was watched. New subfolders need yet
+            // another scan.
             found = query.Find(youngerThan, fileSystem);
             if (Watch(found.Folders)) wake.Pulse();
             return found;
@@ -77,7 +81,7 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
         _folders.Clear();
     }
 
-    /// <returns>True when a folder is watched that was not before.</returns>
+    /// <returns>True if a new watch was added.</returns>
     private bool Watch(HashSet<string> folders)
     {
         foreach (var gone in _folders.Keys.Where(folder => !folders.Contains(folder)).ToList())

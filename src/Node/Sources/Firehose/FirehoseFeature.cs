@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Firehose;
 
-/// <summary>Takes deliveries of Amazon Data Firehose.</summary>
+/// <summary>Registers <c>loki.source.awsfirehose</c>.</summary>
 internal sealed class FirehoseFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Firehose;
 
-/// <summary>What one <c>loki.source.awsfirehose</c> counts of records; Alloy's names.</summary>
+/// <summary>The record metrics of one <c>loki.source.awsfirehose</c>, with Alloy's names.</summary>
 internal sealed class FirehoseMetrics(NodeEvents events, string component)
 {
     private readonly MetricFamily _records = events.Metrics.Counter("loki_source_awsfirehose_records_received",
@@ -14,7 +14,7 @@ internal sealed class FirehoseMetrics(NodeEvents events, string component)
     public void Received(bool isCloudWatch) =>
         _records.With(component, isCloudWatch ? "cloudwatch-logs" : "direct-put").Increment();
 
-    /// <summary>A record is left out, and lost: what it holds cannot be read.</summary>
+    /// <summary>Counts an undecodable record as lost.</summary>
     public void Damaged(string reason)
     {
         _errors.With(component, reason).Increment();

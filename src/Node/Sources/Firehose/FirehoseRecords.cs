@@ -10,17 +10,17 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Firehose;
 
-/// <summary>Makes lines of the records of one request. What CloudWatch packs holds many; any other record is one
-/// line.</summary>
-/// <remarks>A record that cannot be read is left out and counted: Firehose would send all of them again for
-/// it.</remarks>
-/// <param name="common">Labels of every line, for the rules.</param>
+/// <summary>Converts the records of one request to lines. A compressed CloudWatch record contains many lines, and any
+/// other record is one line.</summary>
+/// <remarks>An undecodable record is skipped and counted, because rejecting it would make Firehose resend the whole
+/// request.</remarks>
+/// <param name="common">The labels that every line has before relabeling.</param>
 internal sealed class FirehoseRecords(
     ReceivedLines lines, FirehoseSourceOptions options, IReadOnlyDictionary<string, string> common,
     FirehoseMetrics metrics, PushShare share)
 {
 
-    /// <summary>Bytes of a record, unpacked: it has 1,000 KiB at the most when it is packed.</summary>
+    /// <summary>Maximum decompressed size of a record. A compressed record has at most 1,000 KiB.</summary>
     private const int RecordBytesMax = 64 * 1024 * 1024;
 
     private long _held;
@@ -30,7 +30,7 @@ internal sealed class FirehoseRecords(
 
     public PushedBatches Batches => lines.Batches with { HasUnknownFields = _hasUnreadable };
 
-    /// <exception cref="PushException">It is no request of Firehose. Nothing of it is kept.</exception>
+    /// <exception cref="PushException">The body is not a Firehose request. None of its lines are kept.</exception>
     public void Read(ReadOnlySpan<byte> body)
     {
         try
@@ -94,7 +94,7 @@ internal sealed class FirehoseRecords(
 
         if (CloudWatchOf(TextRepair.RepairJson(record) ?? record) is not { LogEvents: { } events } message)
         {
-            TakeDirect(record, timestamp); // who sends may pack its own lines
+            TakeDirect(record, timestamp); // a sender may also compress plain lines
             return;
         }
 
@@ -117,11 +117,11 @@ internal sealed class FirehoseRecords(
         else lines.Add(options.UseIncomingTimestamp && timestamp > 0 ? timestamp : lines.NextTime(), labels, line);
     }
 
-    /// <returns>Null: a rule drops the line.</returns>
+    /// <returns>Null if a relabeling rule drops the line.</returns>
     private LabelSet? LabelsOf(IReadOnlyDictionary<string, string> labels) =>
         options.RelabelRules.Apply(labels) is { } kept ? lines.LabelsOf(kept) : null;
 
-    /// <returns>Null when it is damaged, or longer than <see cref="RecordBytesMax"/>.</returns>
+    /// <returns>Null if the record is corrupt, or longer than <see cref="RecordBytesMax"/>.</returns>
     private byte[]? Unpack(byte[] packed, int length)
     {
         using var unpacked = new MemoryStream();
@@ -132,10 +132,10 @@ internal sealed class FirehoseRecords(
             for (int read; (read = stream.Read(part)) > 0; unpacked.Write(part, 0, read))
             {
                 if (unpacked.Length + read > RecordBytesMax) return null;
-                Hold(read * 2L); // as it is unpacked, and as lines
+                Hold(read * 2L); // once decompressed, and once as lines
             }
 
-            return unpacked.Length > 0 ? unpacked.ToArray() : null; // of one that is cut, what there is
+            return unpacked.Length > 0 ? unpacked.ToArray() : null; // a truncated record yields its readable part
         }
         catch (InvalidDataException)
         {
@@ -149,7 +149,7 @@ internal sealed class FirehoseRecords(
 
     private void Hold(long bytes) => share.Hold(_held += bytes);
 
-    /// <returns>Null when it is something else.</returns>
+    /// <returns>Null if the record is not a CloudWatch message.</returns>
     private static CloudWatchMessage? CloudWatchOf(ReadOnlySpan<byte> record)
     {
         try

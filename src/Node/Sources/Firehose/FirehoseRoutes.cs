@@ -8,8 +8,8 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Sources.Firehose;
 
-/// <summary>What <c>loki.source.awsfirehose</c> answers: JSON with the id of the request, or Firehose takes it for a
-/// failure.</summary>
+/// <summary>The HTTP routes of <c>loki.source.awsfirehose</c>. Responses must be JSON with the request id, or Firehose
+/// treats them as failures.</summary>
 internal sealed class FirehoseRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<FirehoseSourceOptions> options, FirehoseMetrics records)
@@ -68,7 +68,7 @@ internal sealed class FirehoseRoutes(
         return read.Batches;
     }
 
-    /// <summary>Parameters of the delivery stream: <c>lbl_name</c> is a label.</summary>
+    /// <summary>Adds a label for each parameter of the delivery stream that is named <c>lbl_NAME</c>.</summary>
     private static void AddAttributes(string header, Dictionary<string, string> labels)
     {
         const string Prefix = "lbl_";
@@ -89,7 +89,7 @@ internal sealed class FirehoseRoutes(
         }
     }
 
-    /// <summary>The name with an underscore for what a label cannot have.</summary>
+    /// <summary>Replaces the characters that are invalid in a label name with underscores.</summary>
     private static string LabelName(string name)
     {
         var text = ForeignNames.Sanitise(name);

@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Firehose;
 
-/// <summary><c>loki.source.awsfirehose</c>: takes what delivery streams push, and answers when the spool has
-/// it.</summary>
+/// <summary><c>loki.source.awsfirehose</c>: receives records from delivery streams, and responds once they are in the
+/// spool.</summary>
 internal sealed class FirehoseSource(IComponentHost host, ISourcePositions positions)
     : PushSource<FirehoseSourceOptions>(
         host, positions, ApiMetrics.OfFirehose(host.Events.Metrics, host.Id), "lines for any tenant")

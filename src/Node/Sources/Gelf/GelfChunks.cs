@@ -2,23 +2,23 @@ using System.Buffers.Binary;
 
 namespace Weir.Node.Sources.Gelf;
 
-/// <summary>Puts messages together that came in several datagrams.</summary>
-/// <remarks>Each begins with 0x1e 0x0f, the message's id (8 bytes), the chunk's number from 0, and how many there
-/// are.</remarks>
+/// <summary>Reassembles GELF messages that were split into several datagrams.</summary>
+/// <remarks>Each chunk starts with 0x1e 0x0f, the message id (8 bytes), the zero-based chunk number, and the chunk
+/// count.</remarks>
 internal sealed class GelfChunks(TimeProvider time)
 {
-    /// <summary>Chunks of a message at the most, by the format.</summary>
+    /// <summary>Maximum number of chunks per message, as GELF specifies.</summary>
     public const int ChunksMax = 128;
 
-    /// <summary>Of messages that are not whole; the oldest make room.</summary>
+    /// <summary>Memory limit for incomplete messages. Above it, the oldest are dropped.</summary>
     public const int BytesMax = 8 * 1024 * 1024;
 
     private const int HeadBytes = 12;
 
-    /// <summary>What a message takes besides its chunks.</summary>
+    /// <summary>The memory overhead of a message, besides its chunks.</summary>
     private const int MessageBytes = 256;
 
-    /// <summary>All chunks come within this time, by the format.</summary>
+    /// <summary>GELF requires all chunks of a message to arrive within this time.</summary>
     private static readonly TimeSpan WholeWithin = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<ulong, Message> _messages = [];
@@ -29,7 +29,7 @@ internal sealed class GelfChunks(TimeProvider time)
     /// <summary>A message still lacks chunks.</summary>
     public bool HasIncomplete => _messages.Count > 0;
 
-    /// <summary>Messages that never were whole, since the last call.</summary>
+    /// <summary>Returns the number of incomplete or malformed messages that were dropped since the last call.</summary>
     public int TakeLost()
     {
         Expire();
@@ -40,8 +40,8 @@ internal sealed class GelfChunks(TimeProvider time)
 
     public static bool IsChunk(ReadOnlySpan<byte> datagram) => datagram.StartsWith((ReadOnlySpan<byte>)[0x1e, 0x0f]);
 
-    /// <param name="chunk">As <see cref="IsChunk"/> knows it.</param>
-    /// <returns>The whole message with its last chunk; null before, and where the chunk is malformed.</returns>
+    /// <param name="chunk">A datagram for which <see cref="IsChunk"/> is true.</param>
+    /// <returns>The complete message if this was its last missing chunk, and otherwise null.</returns>
     public byte[]? Add(ReadOnlySpan<byte> chunk)
     {
         if (chunk.Length < HeadBytes || chunk[11] is 0 or > ChunksMax || chunk[10] >= chunk[11])
@@ -59,7 +59,8 @@ internal sealed class GelfChunks(TimeProvider time)
             Hold(message, MessageBytes + chunk[11] * IntPtr.Size);
         }
 
-        if (chunk[10] >= message.Chunks.Length || message.Chunks[chunk[10]] is not null) return null; // it came again
+        // duplicate or invalid chunk
+        if (chunk[10] >= message.Chunks.Length || message.Chunks[chunk[10]] is not null) return null;
         message.Chunks[chunk[10]] = chunk[HeadBytes..].ToArray();
         Hold(message, chunk.Length - HeadBytes);
         if (++message.Count < message.Chunks.Length) return null;

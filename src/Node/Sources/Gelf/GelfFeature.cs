@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Gelf;
 
-/// <summary>Listens for GELF.</summary>
+/// <summary>Registers <c>loki.source.gelf</c>.</summary>
 internal sealed class GelfFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

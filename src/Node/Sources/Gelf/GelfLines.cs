@@ -4,10 +4,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Gelf;
 
-/// <summary>Makes lines of datagrams: the JSON of a message as it came, unpacked.</summary>
+/// <summary>Converts datagrams to lines. Each line is the decompressed JSON of one message.</summary>
 internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> current, GelfMetrics metrics)
 {
-    /// <summary>Combinations of labels that are remembered.</summary>
+    /// <summary>Maximum number of cached label sets.</summary>
     private const int LabelsMax = 1000;
 
     private readonly GelfChunks _chunks = new(host.Time);
@@ -44,7 +44,7 @@ internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> cur
             return;
         }
 
-        // What sends over TCP as well ends messages with a zero byte.
+        // Senders that also support TCP end their messages with a zero byte.
         var json = (TextRepair.RepairJson(unpacked) ?? unpacked).AsSpan().Trim("\0\r\n "u8);
         if (GelfMessage.Read(json) is not { } message) Refuse("it is not a JSON object");
         else if (LabelsOf(message) is not { } labels) metrics.Unwanted(1);
@@ -58,13 +58,12 @@ internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> cur
             new LogField("listener", _options.Address));
     }
 
-    /// <summary>Loki keeps one of two equal lines with equal timestamps, so each line gets a nanosecond of its
-    /// own.</summary>
+    /// <summary>Loki deduplicates equal lines with equal timestamps, so arrival times are made unique.</summary>
     private long TimeOf(in GelfMessage message, long arrival) =>
         _options.UseIncomingTimestamp && message.Timestamp > 0 ? message.Timestamp
             : _last = ArrivalTime.GetNext(_last, arrival);
 
-    /// <returns>Null: a rule drops it.</returns>
+    /// <returns>Null if a relabeling rule drops the message.</returns>
     private LabelSet? LabelsOf(in GelfMessage message)
     {
         var key = (message.Host, message.Version, message.Facility, message.Level);
@@ -79,7 +78,7 @@ internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> cur
         });
         var shown = labels is null ? null : host.Labels.Of(
             labels.Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)));
-        // Loki refuses a line without a label.
+        // Loki rejects a line without labels.
         if (shown is { Count: 0 }) shown = host.Labels.Of([new Label("job", host.Id)]);
         return _labels[key] = shown;
     }

@@ -3,12 +3,12 @@ using System.Text.Json;
 
 namespace Weir.Node.Sources.Gelf;
 
-/// <summary>What a GELF message says of itself.</summary>
-/// <param name="Level">Of syslog, 0 to 7.</param>
-/// <param name="Timestamp">ns since the epoch; 0: it has none.</param>
+/// <summary>The fields of a GELF message that become labels, and its timestamp.</summary>
+/// <param name="Level">The syslog severity, 0 to 7.</param>
+/// <param name="Timestamp">In Unix nanoseconds, or 0 if the message has none.</param>
 internal readonly record struct GelfMessage(string Version, string Host, string Facility, int Level, long Timestamp)
 {
-    /// <summary>Longest message, unpacked: a small datagram must not fill memory.</summary>
+    /// <summary>Maximum decompressed size of a message, so that a small datagram cannot exhaust memory.</summary>
     public const int BytesMax = 1024 * 1024;
 
     private static readonly string[] Levels =
@@ -16,8 +16,8 @@ internal readonly record struct GelfMessage(string Version, string Host, string 
 
     public string LevelName => Levels[Math.Clamp(Level, 0, Levels.Length - 1)];
 
-    /// <summary>Unpacks what gzip or zlib has packed; other bytes are the message itself.</summary>
-    /// <returns>Null when it is damaged or longer than <see cref="BytesMax"/>.</returns>
+    /// <summary>Decompresses a gzip or zlib datagram. Other datagrams are returned unchanged.</summary>
+    /// <returns>Null if the data is corrupt, or longer than <see cref="BytesMax"/>.</returns>
     public static byte[]? Unpack(ReadOnlySpan<byte> datagram)
     {
         var isGzip = datagram.StartsWith((ReadOnlySpan<byte>)[0x1f, 0x8b]);
@@ -43,7 +43,7 @@ internal readonly record struct GelfMessage(string Version, string Host, string 
         }
     }
 
-    /// <returns>Null when it is no JSON object.</returns>
+    /// <returns>Null if the text is not a JSON object.</returns>
     public static GelfMessage? Read(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);

@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Gelf;
 
-/// <summary>What one <c>loki.source.gelf</c> counts; Alloy's names where there is one.</summary>
+/// <summary>The metrics of one <c>loki.source.gelf</c>. They have Alloy's names where Alloy has the same
+/// metric.</summary>
 internal sealed class GelfMetrics(NodeEvents events, string component) : ILossCounter
 {
     private const string Id = "component_id";
@@ -24,7 +25,7 @@ internal sealed class GelfMetrics(NodeEvents events, string component) : ILossCo
     /// <inheritdoc/>
     public void GiveUp(int lines) => Miss("given_up", lines);
 
-    /// <summary>Messages came and could not be taken.</summary>
+    /// <summary>Counts messages that arrived but were lost.</summary>
     public void Miss(string reason, long messages)
     {
         if (messages == 0) return;
@@ -32,14 +33,14 @@ internal sealed class GelfMetrics(NodeEvents events, string component) : ILossCo
         events.Ledger.Missed(component, reason, messages);
     }
 
-    /// <summary>A message is no JSON object, damaged, or too long.</summary>
+    /// <summary>Counts a message that is not a JSON object, is corrupt, or is too long.</summary>
     public void Malformed()
     {
         _malformed.Increment();
         Miss("malformed", 1);
     }
 
-    /// <summary>The rules drop messages.</summary>
+    /// <summary>Counts messages that relabeling rules dropped.</summary>
     public void Unwanted(int messages)
     {
         if (messages == 0) return;

@@ -4,11 +4,12 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Gelf;
 
-/// <summary>What the admin endpoint shows of the source.</summary>
-/// <param name="Address">Where it listens, with its port; null: it does not.</param>
+/// <summary>The source's status in the admin API.</summary>
+/// <param name="Address">The address and port that the source listens on, or null if it is not listening.</param>
 public sealed record GelfStatus(string? Address);
 
-/// <summary><c>loki.source.gelf</c>: messages that Docker, Graylog's libraries and others send over UDP.</summary>
+/// <summary><c>loki.source.gelf</c>: receives messages over UDP from Docker, Graylog's libraries and other
+/// senders.</summary>
 internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOptions>(host), IProgressSource
 {
     private const int BatchLinesMax = 4096;
@@ -39,13 +40,14 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         }
     }, cancel);
 
-    /// <summary>The listener goes on at the same address, so that it keeps the chunks of incomplete messages.</summary>
+    /// <summary>Keeps the listener if the address is unchanged, so that the chunks of incomplete messages survive a
+    /// reload.</summary>
     protected override ValueTask ApplyAsync(GelfSourceOptions options, CancellationToken cancel) =>
         _arguments.ReplaceAsync(options, goesOn: _arguments.Current?.Address == options.Address);
 
     private async Task ListenAsync(string text, CancellationToken cancel)
     {
-        _ = ListenAddress.TryParse(text, out var address); // checked when the options were
+        _ = ListenAddress.TryParse(text, out var address); // already validated with the options
         using var socket = await ListenSocket.OpenAsync(Host, address!, ProtocolType.Udp, cancel);
         _address = socket.Socket.LocalEndPoint!.ToString();
         Host.Report(HealthState.Healthy, $"listens on {_address}");
@@ -86,7 +88,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         finally
         {
             _metrics.Miss("udp_socket_full", drops.Take());
-            _metrics.GiveUp(queue.Swap().Count); // none, unless what follows failed
+            _metrics.GiveUp(queue.Swap().Count); // 0, unless the pipeline failed
         }
     }
 
@@ -111,7 +113,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         }
         finally
         {
-            _metrics.GiveUp(datagrams.Count - next); // none, unless what follows failed
+            _metrics.GiveUp(datagrams.Count - next); // 0, unless the pipeline failed
         }
     }
 }

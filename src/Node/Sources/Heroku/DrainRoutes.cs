@@ -5,7 +5,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Heroku;
 
-/// <summary>What <c>loki.source.heroku</c> answers.</summary>
+/// <summary>The HTTP routes of <c>loki.source.heroku</c>.</summary>
 internal sealed class DrainRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<HerokuSourceOptions> options)
@@ -21,7 +21,7 @@ internal sealed class DrainRoutes(
 
     public override void Map(IEndpointRouteBuilder routes)
     {
-        // The parameters of the URL are labels: with others, the same lines are other ones.
+        // The URL's parameters become labels, so equal bodies with different parameters are different pushes.
         routes.MapPost(Path, context => AnswerAsync(context, Path, $"{Path}{context.Request.QueryString}"));
         routes.MapGet("/healthy", context => AdminServer.TextAsync(context, StatusCodes.Status200OK, "healthy"));
     }

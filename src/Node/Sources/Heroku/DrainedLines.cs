@@ -7,10 +7,10 @@ using Weir.Protocol.Syslog;
 
 namespace Weir.Node.Sources.Heroku;
 
-/// <summary>Makes lines of what a drain pushes: syslog messages, each with its length before it.</summary>
-/// <remarks>Heroku pushes nothing again that was refused. So a message that is no syslog is a line as it came, with
-/// <c>parse_error</c> in its structured metadata.</remarks>
-/// <param name="parameters">Labels made of the drain's URL.</param>
+/// <summary>Converts the body of a Heroku drain, a series of length-prefixed syslog messages, to lines.</summary>
+/// <remarks>Heroku never resends a rejected request. A message that is not valid syslog is therefore delivered
+/// unparsed, with <c>parse_error</c> in its structured metadata.</remarks>
+/// <param name="parameters">Labels from the parameters of the drain's URL.</param>
 internal sealed class DrainedLines(
     ReceivedLines lines, HerokuSourceOptions options, IReadOnlyList<KeyValuePair<string, string>> parameters)
 {
@@ -18,10 +18,10 @@ internal sealed class DrainedLines(
 
     public PushedBatches Batches => lines.Batches;
 
-    /// <summary>Messages that were delivered as they came.</summary>
+    /// <summary>The number of messages that were delivered unparsed.</summary>
     public int Malformed { get; private set; }
 
-    /// <exception cref="PushException">It does not begin with a message.</exception>
+    /// <exception cref="PushException">The body does not start with a message length.</exception>
     public void Read(ReadOnlySpan<byte> body)
     {
         while (!(body = body.TrimStart("\r\n"u8)).IsEmpty)
@@ -69,7 +69,7 @@ internal sealed class DrainedLines(
         lines.AddMetadata("parse_error"u8, fault);
     }
 
-    /// <returns>Null: a rule drops it.</returns>
+    /// <returns>Null if a relabeling rule drops the message.</returns>
     private LabelSet? LabelsOf(in SyslogMessage message)
     {
         var key = (Text(message.Hostname), Text(message.AppName), Text(message.ProcessId), Text(message.MessageId));
@@ -87,6 +87,6 @@ internal sealed class DrainedLines(
         return _labels[key] = lines.LabelsOf(labels);
     }
 
-    /// <summary>Rules see a missing field as it is written.</summary>
+    /// <summary>Relabeling rules see a missing field as "-", as it is written in syslog.</summary>
     private static string Text(ReadOnlySpan<byte> field) => field.IsEmpty ? "-" : Encoding.UTF8.GetString(field);
 }

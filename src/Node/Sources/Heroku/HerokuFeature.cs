@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Heroku;
 
-/// <summary>Takes log drains of Heroku.</summary>
+/// <summary>Registers <c>loki.source.heroku</c>.</summary>
 internal sealed class HerokuFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -4,7 +4,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Heroku;
 
-/// <summary><c>loki.source.heroku</c>: takes what Heroku's drains push, and answers when the spool has it.</summary>
+/// <summary><c>loki.source.heroku</c>: receives lines from Heroku's log drains, and responds once they are in the
+/// spool.</summary>
 internal sealed class HerokuSource(IComponentHost host, ISourcePositions positions)
     : PushSource<HerokuSourceOptions>(
         host, positions, ApiMetrics.OfHeroku(host.Events.Metrics, host.Id), "lines for any tenant")

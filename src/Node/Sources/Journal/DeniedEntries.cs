@@ -10,11 +10,12 @@ internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
 {
     private volatile JournalPump? _pump;
 
-    /// <summary>The pump that is catching up, if any. Any thread.</summary>
+    /// <summary>The pump that is catching up, if any. Thread-safe.</summary>
     public JournalPump? Pump => _pump;
 
-    /// <summary>Call it before a sequence is read.</summary>
-    /// <param name="cursor">The time of its position, in microseconds.</param>
+    /// <summary>Delivers skipped entries of files that have become readable. Must be called before a sequence is
+    /// read.</summary>
+    /// <param name="cursor">The time of the sequence's position, in microseconds.</param>
     /// <returns>False if the journal has to be refreshed, and the call repeated.</returns>
     public async Task<bool> TryCatchUpAsync(
         SourceKey source, JournalSequence sequence, long cursor, CancellationToken cancel)
@@ -38,7 +39,8 @@ internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
         return false;
     }
 
-    /// <summary>Call it when the files of a running sequence may have changed, before it is read on.</summary>
+    /// <summary>Must be called when the files of a running sequence may have changed, before reading
+    /// continues.</summary>
     /// <returns>False if access was granted. The journal then has to be opened again.</returns>
     public async Task<bool> TryContinueAsync(
         SourceKey source, JournalSequence sequence, long cursor, CancellationToken cancel)

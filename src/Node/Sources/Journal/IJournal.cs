@@ -2,43 +2,45 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>An open journal: entries of all its files in order, and a place among them.</summary>
-/// <remarks>One user at a time. Before the first entry, and at the end, there is no current one.</remarks>
+/// <summary>An open journal: the entries of all its files in order, with a current position.</summary>
+/// <remarks>Not thread-safe. There is no current entry before the first entry, or at the end.</remarks>
 internal interface IJournal : IDisposable
 {
     /// <summary>Moves to the next entry.</summary>
-    /// <returns>False: there is none yet; the place stays.</returns>
+    /// <returns>False if there is no further entry yet. The position is then unchanged.</returns>
     /// <exception cref="JournalException">The journal cannot be read.</exception>
     bool TryNext();
 
-    /// <summary>Moves back.</summary>
-    /// <returns>By how many entries: fewer than asked for where the journal begins.</returns>
+    /// <summary>Moves back by a number of entries.</summary>
+    /// <returns>The number of entries moved, which is smaller than requested at the start of the journal.</returns>
     int Back(int entries);
 
-    /// <summary>The next entry is the first one at or after this time.</summary>
-    /// <param name="microseconds">Since the Unix epoch.</param>
+    /// <summary>Seeks so that the next entry is the first at or after this time.</summary>
+    /// <param name="microseconds">Microseconds since the Unix epoch.</param>
     void SeekTime(long microseconds);
 
-    /// <summary>The next entry is the one of this cursor or, where that is gone, the nearest after it.</summary>
-    /// <returns>False: that is no cursor.</returns>
+    /// <summary>Seeks so that the next entry is the cursor's entry or, if that was removed, the nearest later
+    /// entry.</summary>
+    /// <returns>False if the cursor is invalid.</returns>
     bool TrySeek(string cursor);
 
     /// <summary>Lists the boots that the journal has entries of. Seek afterwards.</summary>
     /// <returns>Empty if it has entries of several machines, or the configured matches name a boot.</returns>
     IReadOnlyList<JournalBoot> ListBoots();
 
-    /// <summary>Limits reading to these boots; none lifts the limit. Seek afterwards.</summary>
+    /// <summary>Limits reading to these boots. An empty list removes the limit. The caller must seek
+    /// afterwards.</summary>
     void SelectBoots(IEnumerable<string> ids);
 
     /// <summary>Whether the current entry is the one of this cursor.</summary>
     bool IsAt(string cursor);
 
-    /// <summary>Of the current entry.</summary>
-    /// <returns>False: the entry is damaged.</returns>
+    /// <summary>Gets the cursor of the current entry.</summary>
+    /// <returns>False if the entry is damaged.</returns>
     bool TryCursor(out string cursor);
 
     /// <summary>When the current entry was stored, in microseconds since the Unix epoch.</summary>
-    /// <returns>False: the entry is damaged.</returns>
+    /// <returns>False if the entry is damaged.</returns>
     bool TryTimestamp(out long microseconds);
 
     /// <summary>The current entry's next field as NAME=value, in no particular order; valid until the next
@@ -46,27 +48,27 @@ internal interface IJournal : IDisposable
     /// <returns>False after the last one.</returns>
     bool TryField(out ReadOnlySpan<byte> field);
 
-    /// <summary>Fields of the current entry cannot be read.</summary>
+    /// <summary>Whether some fields of the current entry could not be read.</summary>
     bool IsDamaged { get; }
 
-    /// <summary>Its folder was created or replaced after it was opened, so only a new handle finds the files there.
-    /// </summary>
+    /// <summary>Whether the journal's folder was created or replaced after it was opened. Only a new handle finds the
+    /// files there.</summary>
     bool IsOutdated => false;
 
     /// <returns>Null if all files of the journal are read.</returns>
-    /// <exception cref="JournalException">None is there any more.</exception>
+    /// <exception cref="JournalException">No readable journal file is left.</exception>
     Fault? CheckAccess();
 
-    /// <summary>Opens the files that journald has begun since, and closes those that it has removed. Where the current
-    /// entry was in one of these, there is none any more.</summary>
+    /// <summary>Opens the files that journald has created since the last refresh, and closes removed ones. If the
+    /// current entry was in a removed file, there is no current entry afterwards.</summary>
     /// <exception cref="JournalException">The journal cannot be read.</exception>
     void Refresh();
 
     /// <returns>The same instance, until a refresh or a check of access finds that files may have changed.</returns>
     IReadOnlyList<JournalSequence> ListSequences() => JournalSequence.OfHost;
 
-    /// <summary>Opens only the files of one sequence. The result cannot be refreshed or waited for. Any thread.
-    /// </summary>
+    /// <summary>Opens only the files of one sequence. The result cannot be refreshed or waited for.
+    /// Thread-safe.</summary>
     /// <returns>Null if its files have changed since they were listed.</returns>
     IJournal? TryOpen(JournalSequence sequence) => throw new NotSupportedException("it has only one sequence");
 
@@ -81,8 +83,8 @@ internal interface IJournal : IDisposable
     ValueTask WaitAsync(TimeSpan limit, CancellationToken cancel);
 }
 
-/// <param name="Later">Those after the first of two times.</param>
-/// <param name="Between">Those of the later ones up to the second time.</param>
+/// <param name="Later">The number of readable entries after the start time.</param>
+/// <param name="Between">The number of readable entries after the start time, up to the end time.</param>
 internal record struct ReadableEntries(long All, long Later, long Between);
 
 /// <summary>The journal cannot be read now.</summary>

@@ -3,10 +3,10 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Whether journal files are there and this user may read them: libsystemd passes over what it may not read
-/// without a word.</summary>
+/// <summary>Whether journal files exist, and whether this user may read them. libsystemd silently skips files that it
+/// may not read.</summary>
 /// <param name="CanRead">At least one file can be read.</param>
-/// <param name="Fault">Null if all of them can be.</param>
+/// <param name="Fault">Null if all files can be read.</param>
 internal sealed record JournalAccess(bool CanRead, Fault? Fault)
 {
     public const string Persistent = "/var/log/journal";
@@ -47,7 +47,7 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
 
     /// <summary>libsystemd reads this machine's persistent journal, and the volatile journal under any machine
     /// id.</summary>
-    /// <param name="machine">"": unknown.</param>
+    /// <param name="machine">The machine id, or "" if it is unknown.</param>
     internal static JournalAccess OfHost(string persistent, string runtime, string machine)
     {
         var both = $"{persistent} or {runtime}";
@@ -91,7 +91,7 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         return access with { Fault = denied };
     }
 
-    /// <param name="refused">Gets the files and folders that deny access.</param>
+    /// <param name="refused">Receives the paths of the files and folders that deny access.</param>
     private static void List(string directory, List<string> readable, List<string> refused)
     {
         try
@@ -110,7 +110,7 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         }
         catch (IOException)
         {
-            // It was removed while it was looked at: the next look sees.
+            // The folder was removed during the listing. The next check reflects that.
         }
     }
 
@@ -127,11 +127,11 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         }
         catch (IOException)
         {
-            return true; // gone by now; nothing is refused
+            return true; // the file is gone, which is not a denial
         }
     }
 
-    /// <returns>"": unknown.</returns>
+    /// <returns>The machine id, or "" if it cannot be read.</returns>
     public static string MachineId()
     {
         try

@@ -3,8 +3,8 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Which files a cursor covers while only a part of its journal is readable. It has skipped the entries of
-/// all others. Times are in microseconds since the Unix epoch. It does no I/O.</summary>
+/// <summary>Tracks which files a cursor covers while only part of its journal is readable. The cursor has skipped the
+/// entries of all other files. Times are in microseconds since the Unix epoch. Does no I/O.</summary>
 /// <param name="since">Where the cursor stood when the first file became unreadable.</param>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalCoverage(long since)
@@ -63,7 +63,7 @@ internal sealed class JournalCoverage(long since)
         foreach (var (id, _) in absent.Skip(AbsentFilesMax).ToList()) _readTo.Remove(id);
     }
 
-    /// <param name="unreadable">When each such file was last written.</param>
+    /// <param name="unreadable">The last write time of each unreadable file, by its id.</param>
     /// <returns>If a file was removed before its skipped entries could be read, the time from which they are missing.
     /// </returns>
     public long? TrackDenied(IReadOnlyDictionary<string, long> unreadable, IEnumerable<string> readable)

@@ -19,7 +19,7 @@ internal static class JournalDenial
         groups.Refresh();
         var id = status.Group.ToString(CultureInfo.InvariantCulture);
         var group = groups.Find(status.Group) ?? id;
-        // The group root opens far more than the journal, so nobody is told to join it.
+        // The root group grants far more than journal access, so never advise joining it.
         if (status.Group != 0 && ((UnixFileMode)status.Mode).HasFlag(UnixFileMode.GroupRead))
             return fault.With("group", group).With("gid", id);
         var folder = Directory.Exists(refused) ? refused : Path.GetDirectoryName(refused)!;

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <param name="SequenceId">From its header. Rotation passes it on to the next file.</param>
+/// <param name="SequenceId">The sequence id in the file's header. The next file inherits it at a rotation.</param>
 internal sealed record JournalFile(string Path, FileIdentity Identity, long Born, string SequenceId)
 {
     public string Id => CreateId(Identity, Born);
@@ -111,7 +111,7 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
         return times;
     }
 
-    /// <summary><see cref="JournalAccess"/> reports a folder that is missing or denied.</summary>
+    /// <summary>Returns nothing for a missing or denied folder, which <see cref="JournalAccess"/> reports.</summary>
     private static string[] ListEntries(string path)
     {
         try

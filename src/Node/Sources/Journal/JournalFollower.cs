@@ -11,14 +11,14 @@ internal sealed class JournalFollower(
     /// stream, in which Loki rejects lines that are an hour behind the newest.</summary>
     private const long LeadMax = 5 * TimeSpan.MicrosecondsPerMinute;
 
-    /// <summary>Stages that hold lines back are asked this often to let go of those whose time is over.</summary>
+    /// <summary>How often stages are asked to release held lines that have timed out.</summary>
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The journal is looked at this often, should nothing tell of a change.</summary>
+    /// <summary>How often the journal is checked if there is no change notification.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
 
     private readonly TimeProvider _time = setting.Host.Time;
-    private readonly List<JournalPump> _gone = []; // their files are deleted, and they read the rest
+    private readonly List<JournalPump> _gone = []; // pumps that are finishing deleted files
     private readonly DeniedEntries _denied = new(setting, journal);
     private volatile JournalPump[] _pumps = [];
     private IReadOnlyList<JournalSequence>? _arranged;
@@ -28,11 +28,11 @@ internal sealed class JournalFollower(
     private Fault? _access;
     private long _releasedAt;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The running pumps. Thread-safe.</summary>
     public IReadOnlyList<JournalPump> Pumps => _denied.Pump is { } late ? [late, .. _pumps] : _pumps;
 
     /// <summary>Runs until cancelled, or until the journal has to be opened again.</summary>
-    /// <exception cref="JournalException">It cannot be read on.</exception>
+    /// <exception cref="JournalException">The journal can no longer be read.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
@@ -172,7 +172,7 @@ internal sealed class JournalFollower(
         pump.Dispose();
     }
 
-    /// <exception cref="JournalException">It cannot be read any more.</exception>
+    /// <exception cref="JournalException">The journal can no longer be read.</exception>
     private void ReportHealth()
     {
         _isAhead = Array.Exists(_pumps, pump => pump.IsAhead);

@@ -3,14 +3,15 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>What a journal file says that it holds. Times are in microseconds since the Unix epoch.</summary>
+/// <summary>The header of a journal file. Times are in microseconds since the Unix epoch.</summary>
 /// <param name="SequenceId">Empty if the header itself is destroyed.</param>
-/// <param name="First">The sequence number of the first entry. Other files may have numbers up to the last.</param>
+/// <param name="First">The sequence number of the first entry. Some numbers between this and the last may belong to
+/// other files.</param>
 internal sealed record JournalHeader(
     string Path, FileIdentity Identity, string SequenceId, long Entries, long First, long Last, long FirstAt,
     long LastAt)
 {
-    /// <summary>Of <c>seqnum_id</c>.</summary>
+    /// <summary>The offset and length of <c>seqnum_id</c> in the header.</summary>
     public const int SequenceIdOffset = 72, SequenceIdBytes = 16;
 
     private const int EntriesOffset = 152, LastOffset = 160, FirstOffset = 168;
@@ -19,7 +20,7 @@ internal sealed record JournalHeader(
     public bool IsDestroyed => SequenceId.Length == 0;
 
     /// <returns>Null if the file cannot be opened.</returns>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public static JournalHeader? TryRead(string path)
     {
         using var handle = NativeFile.TryOpen(path, out _);

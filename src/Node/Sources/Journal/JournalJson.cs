@@ -7,20 +7,20 @@ namespace Weir.Node.Sources.Journal;
 
 /// <summary>The line of <c>format_as_json</c>: a flat object of all fields, as strings, in order of their
 /// names.</summary>
-/// <remarks>One user at a time; its memory is used again for each entry.</remarks>
+/// <remarks>Not thread-safe. Its buffers are reused for each entry.</remarks>
 internal sealed class JournalJson : IDisposable
 {
-    /// <summary>Longest message; the rest is cut.</summary>
+    /// <summary>Longer messages are truncated.</summary>
     public const int MessageBytesMax = 128 * 1024;
 
-    /// <summary>All other fields together; those that come after that are left out. With the message they make a line
-    /// that Loki takes.</summary>
+    /// <summary>Maximum total size of all other fields. Fields that do not fit are omitted, so that the line stays
+    /// within Loki's limit.</summary>
     public const int OthersBytesMax = 64 * 1024;
 
     private static readonly JsonWriterOptions Writing = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        SkipValidation = true, // it would cost a bit a value, and nothing here nests
+        SkipValidation = true, // validation costs time, and nothing here nests
     };
 
     private readonly ArrayBufferWriter<byte> _bytes = new(4096);
@@ -32,7 +32,7 @@ internal sealed class JournalJson : IDisposable
 
     public JournalJson() => _writer = new Utf8JsonWriter(_text, Writing);
 
-    /// <summary>The next entry begins.</summary>
+    /// <summary>Starts a new entry.</summary>
     public void Begin()
     {
         _bytes.ResetWrittenCount();
@@ -62,8 +62,8 @@ internal sealed class JournalJson : IDisposable
         Insert(new Field(start, nameLength, _bytes.WrittenCount));
     }
 
-    /// <summary>Adds the line to the batch's arena.</summary>
-    /// <returns>Its offset and length.</returns>
+    /// <summary>Appends the JSON line to the batch's buffer.</summary>
+    /// <returns>The line's offset and length in that buffer.</returns>
     public (int Start, int Length) Append(LogBatch batch)
     {
         _text.ResetWrittenCount();
@@ -82,7 +82,7 @@ internal sealed class JournalJson : IDisposable
     private static ReadOnlySpan<byte> NameOf(Field field, ReadOnlySpan<byte> bytes) =>
         bytes.Slice(field.Start, field.NameLength);
 
-    /// <summary>Keeps the order of names; of a name that occurs twice the last one counts.</summary>
+    /// <summary>Inserts a field in name order. If a name occurs twice, the last value wins.</summary>
     private void Insert(Field field)
     {
         var bytes = _bytes.WrittenSpan;

@@ -6,23 +6,23 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>The label set of an entry, from the fields that the rules read.</summary>
-/// <remarks>
-/// The rules run once for each combination of those fields: the fields themselves, as they lie in the journal, are the
-/// key of what they lead to. All other fields are passed over by their name. One user at a time.
-/// </remarks>
+/// <summary>Computes an entry's labels from the fields that the relabeling rules use.</summary>
+/// <remarks>The rules run once for each combination of those fields: their raw bytes are the cache key. All other
+/// fields are skipped by name. Not thread-safe.</remarks>
 internal sealed class JournalLabels
 {
-    /// <summary>Combinations kept; when there are more, all are forgotten and worked out again.</summary>
+    /// <summary>Maximum number of cached combinations. The cache is cleared when it is full.</summary>
     public const int CombinationsMax = 10_000;
 
-    /// <summary>Longest combination or name kept: rules that read messages would fill the memory with them.</summary>
+    /// <summary>Maximum length of a cache key. Without it, rules that use the message would fill the memory.</summary>
     private const int KeyBytesMax = 1024;
 
-    /// <summary>Names of fields kept with whether they are read; journald writes some fifty.</summary>
+    /// <summary>Maximum number of field names for which it is cached whether a rule uses them. journald writes about
+    /// fifty.</summary>
     private const int NamesMax = 4096;
 
-    /// <summary>Longest value of a label; Loki takes 2,048 bytes.</summary>
+    /// <summary>Maximum length of a field value that the rules see. Loki accepts label values of up to 2,048
+    /// bytes.</summary>
     private const int ValueBytesMax = 64 * 1024;
 
     private const string JobLabel = "job";
@@ -39,7 +39,7 @@ internal sealed class JournalLabels
     private readonly ByteCache<LabelSet?> _known = new(CombinationsMax, KeyBytesMax);
     private readonly ArrayBufferWriter<byte> _key = new(KeyBytesMax);
 
-    /// <param name="component">The id, which is the job where the labels name none.</param>
+    /// <param name="component">The component's id, which is the default of the <c>job</c> label.</param>
     public JournalLabels(JournalSourceOptions options, string component, LabelSets sets)
     {
         (_rules, _sets) = (options.RelabelRules, sets);
@@ -47,13 +47,13 @@ internal sealed class JournalLabels
             ? [.. options.Labels] : [.. options.Labels, new(JobLabel, component)];
     }
 
-    /// <summary>Times the rules ran.</summary>
+    /// <summary>The number of cache misses, each of which ran the rules.</summary>
     public long Misses { get; private set; }
 
-    /// <summary>The next entry begins.</summary>
+    /// <summary>Starts a new entry.</summary>
     public void Begin() => _key.ResetWrittenCount();
 
-    /// <summary>A field of the entry; those that no rule reads cost a look-up.</summary>
+    /// <summary>Adds a field of the entry. A field that no rule uses costs only one lookup.</summary>
     /// <param name="field">NAME=value.</param>
     /// <param name="nameLength">Bytes before the equals sign.</param>
     public void Add(ReadOnlySpan<byte> field, int nameLength)
@@ -67,7 +67,7 @@ internal sealed class JournalLabels
         _key.Advance(8 + field.Length);
     }
 
-    /// <returns>The entry's labels, perhaps none; null: a rule drops it.</returns>
+    /// <returns>The entry's labels, which may be empty. Null if a rule drops the entry.</returns>
     public LabelSet? Resolve()
     {
         var key = _key.WrittenSpan;
@@ -93,7 +93,7 @@ internal sealed class JournalLabels
             fields = fields[(8 + length)..];
             var name = field[..nameLength];
             var value = Encoding.UTF8.GetString(field[(nameLength + 1)..]);
-            labels[LabelOf(name)] = value; // of a name that occurs twice the last one counts
+            labels[LabelOf(name)] = value; // if a name occurs twice, the last value wins
             if (IsPriority(name)) labels[PriorityKeyword] = KeywordOf(value);
         }
 

@@ -5,28 +5,29 @@ using Weir.Protocol.Batches;
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>Entries that were removed before they were read.</summary>
-/// <param name="Count">Null: nobody knows how many.</param>
+/// <param name="Count">The number of entries, or null if it is unknown.</param>
 internal sealed record JournalGap(string Cursor, long? Count);
 
-/// <summary>Makes lines of the entries of a journal, and knows where reading stands.</summary>
-/// <remarks>Decides only; <see cref="JournalPump"/> waits and sends. Not for use from two threads at once.</remarks>
-/// <param name="matches">What selects the journal's entries.</param>
+/// <summary>Converts journal entries to lines, and tracks the read position.</summary>
+/// <remarks>It never waits or sends, which <see cref="JournalPump"/> does. Not thread-safe.</remarks>
+/// <param name="matches">The <c>matches</c> argument that filters the entries.</param>
 internal sealed class JournalLines(IJournal journal, string matches) : IDisposable
 {
-    /// <summary>Longest line delivered whole: what Loki takes by default (max_line_size).</summary>
+    /// <summary>Longer lines are split. This is Loki's default <c>max_line_size</c>.</summary>
     public const int LineBytesMax = 256 * 1024;
 
-    /// <summary>Longest message; the rest is cut. journald itself ends a service's line at 48 KiB; only programs that
-    /// speak to it directly can store more.</summary>
+    /// <summary>Longer fields are truncated. journald splits a service's output at 48 KiB, so only programs that use
+    /// its native protocol can store more.</summary>
     public const int FieldBytesMax = 1024 * 1024;
 
-    /// <summary>Arena bytes at which a batch is full: the usual next line still fits.</summary>
+    /// <summary>A batch is full at this size, which leaves room for a typical further line.</summary>
     private const int BatchBytesMax = LogBatch.ArenaDefault - 16 * 1024;
 
-    /// <summary>Entries a batch: those that are dropped count, so that a stop is seen in time.</summary>
+    /// <summary>Maximum entries per batch. Dropped entries count too, so that a stop is noticed in time.</summary>
     private const int BatchEntriesMax = 16 * 1024;
 
-    /// <summary>Entries of one instant that are gone back over to find the first of them.</summary>
+    /// <summary>Maximum number of entries to step back when searching for the first entry with the same
+    /// timestamp.</summary>
     private const int InstantEntriesMax = 10_000;
 
     private readonly PartMarks _marks = new();
@@ -45,7 +46,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     private long _lastGiven;
     private long _lastLineIndex;
 
-    /// <summary>Where the next run has to go on; null: nothing was read.</summary>
+    /// <summary>The position at which the next run must resume, or null if nothing has been read.</summary>
     public JournalPlace? Place
     {
         get
@@ -64,7 +65,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     /// <summary>When the last entry that was read was stored, in microseconds since the Unix epoch.</summary>
     public long LastTimestamp => _lastRaw / 1000;
 
-    /// <summary>Parts of a line wait for the rest.</summary>
+    /// <summary>Whether parts of a long line are waiting for the rest.</summary>
     public bool HoldsParts => !_partials.IsEmpty;
 
     /// <summary>The offset of the position: the index, or less while parts are held.</summary>
@@ -73,9 +74,9 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     /// <summary>A restart at <see cref="Offset"/> would repeat lines that were completed after a held part.</summary>
     public bool ArePartsOvertaken => _lastLineIndex > _partials.Resume;
 
-    /// <summary>Goes on behind what was read.</summary>
-    /// <param name="offset">Of the position: less than the index where stages held lines back.</param>
-    /// <returns>False: the cursor is none, and nothing changed.</returns>
+    /// <summary>Resumes after a stored position.</summary>
+    /// <param name="offset">The position's offset. It is less than the index if stages were holding lines.</param>
+    /// <returns>False if the cursor is invalid. Nothing is changed then.</returns>
     public bool TryResume(JournalPlace place, long offset)
     {
         if (!journal.TrySeek(place.Cursor)) return false;
@@ -109,10 +110,10 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     }
 
     /// <summary>Finds the next entry without reading it.</summary>
-    /// <param name="microseconds">Its timestamp; 0 if it is damaged.</param>
+    /// <param name="microseconds">The entry's timestamp, or 0 if the entry is damaged.</param>
     public bool TryPeek(out long microseconds)
     {
-        _place = Place; // the cursor cannot be had after a move
+        _place = Place; // the cursor is unavailable after a move
         _isPeeked = _isPeeked || TryNext();
         if (!_isPeeked || !journal.TryTimestamp(out microseconds)) microseconds = 0;
         return _isPeeked;
@@ -120,7 +121,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
 
     /// <summary>Adds lines to the batch.</summary>
     /// <param name="until">An entry after this time ends the batch, unless it is the first. In microseconds.</param>
-    /// <returns>True at the journal's end; false: there may be more.</returns>
+    /// <returns>True at the end of the journal, and false if there may be more entries.</returns>
     public bool Fill(LogBatch batch, JournalLabels labels, bool asJson, long until = long.MaxValue)
     {
         for (var entries = 0; entries < BatchEntriesMax && batch.BytesUsed < BatchBytesMax; entries++)
@@ -137,23 +138,23 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     }
 
     /// <summary>Adds the held parts to the batch, without waiting for the rest of their lines.</summary>
-    /// <param name="now">Only those that are overdue at this time; in microseconds.</param>
+    /// <param name="now">Only the lines that are overdue at this time are released. In microseconds.</param>
     public void ReleaseParts(LogBatch batch, long now = long.MaxValue)
     {
         while (_partials.FindOverdue(now) is { } line) AddJoined(batch, line);
     }
 
-    /// <summary>For a reader that lags, and so never waits. Otherwise it holds removed files open, which keeps their
-    /// space taken, and passes the entries of new files by.</summary>
+    /// <summary>Refreshes the journal for a reader that lags, and so never waits. Otherwise the reader would keep
+    /// removed files open, wasting their disk space, and would miss the entries of new files.</summary>
     public void Refresh()
     {
         var place = journal.TryCursor(out _) ? Place : null;
         journal.Refresh();
-        // Its file is gone, with what was not read of it: as after a restart, the next entry tells how much.
+        // The current file was removed, with its unread entries. As after a restart, the next entry shows how many.
         if (place is not null && !journal.TryCursor(out _)) TryResume(place, place.Index);
     }
 
-    /// <summary>The counts so far; they begin again at zero.</summary>
+    /// <summary>Returns the counts, and resets them.</summary>
     public EntryCounts TakeCounts()
     {
         var counts = _counts;
@@ -161,7 +162,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         return counts;
     }
 
-    /// <returns>What was gone when reading went on; null for nothing. Told once.</returns>
+    /// <returns>The gap that was found when reading resumed, or null. Each gap is returned only once.</returns>
     public JournalGap? TakeGap()
     {
         var gap = _gap;
@@ -179,13 +180,14 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     {
         if (journal.TryNext() && (_awaited is null || Arrive())) return true;
         if (_lastBoot is not var (boots, from)) return false;
-        (_place, _lastBoot) = (Place, null); // the cursor cannot be had after a seek
+        (_place, _lastBoot) = (Place, null); // the cursor is unavailable after a seek
         journal.SelectBoots(boots);
         journal.SeekTime(from);
         return TryNext();
     }
 
-    /// <summary>The first entry after a seek.</summary>
+    /// <summary>Handles the first entry after a seek: detects a gap, or moves past the entry that was already
+    /// read.</summary>
     private bool Arrive()
     {
         var awaited = _awaited!;
@@ -204,7 +206,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         return journal.TryNext();
     }
 
-    /// <summary>Entries before the cursor are read again, for stages held their lines.</summary>
+    /// <summary>Steps back to reread the entries before the cursor whose lines stages were holding.</summary>
     private bool StepBack(string awaited)
     {
         var moved = journal.Back(_back);
@@ -215,7 +217,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
             return journal.TryNext();
         }
 
-        // The journal begins here now, at the first of them or at a later one.
+        // The journal now starts at the first held entry, or at a later one.
         var missing = _back - moved - 1;
         if (missing > 0) _gap = new JournalGap(awaited, missing);
         _index--;
@@ -223,7 +225,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         return true;
     }
 
-    /// <summary>Lines that are read again get the timestamps they had: equal ones before them decide.</summary>
+    /// <summary>Restores the state of <see cref="Unique"/> by counting earlier entries with the same time, so that
+    /// reread lines get the same timestamps as before.</summary>
     private void ReplayInstant()
     {
         (_lastRaw, _lastGiven) = (0, 0);
@@ -249,7 +252,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
             return;
         }
 
-        // Entries that are dropped take part in it: what follows them gets the same timestamp every time.
+        // Dropped entries get a timestamp too, so that later entries get the same timestamps in every run.
         var timestamp = Unique(microseconds * 1000);
         if (HoldsParts) ReleaseParts(batch, microseconds);
         var (start, length) = Read(batch, labels, asJson);
@@ -297,7 +300,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         AddLine(batch, line.Timestamp, line.Labels, start, length, line.Resume);
     }
 
-    /// <returns>Where the message lies in the arena; the length is negative where there is none.</returns>
+    /// <returns>The message's range in the batch's buffer. The length is negative if the entry has no
+    /// message.</returns>
     private (int Start, int Length) Read(LogBatch batch, JournalLabels labels, bool asJson)
     {
         var (start, length) = (0, -1);
@@ -353,8 +357,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         return (batch.Advance(cleaned), cleaned);
     }
 
-    /// <summary>The timestamp to deliver: Loki keeps one of two equal lines with equal timestamps, so the second one is
-    /// a nanosecond later.</summary>
+    /// <summary>Returns a unique timestamp. Loki deduplicates equal lines with equal timestamps, so a repeated time is
+    /// advanced by a nanosecond.</summary>
     private long Unique(long timestamp)
     {
         var follows = timestamp >= _lastRaw && timestamp <= _lastGiven;

@@ -8,7 +8,7 @@ namespace Weir.Node.Sources.Journal;
 
 /// <summary>Reports the entries that were removed before they were read. Sequence numbers count them, unless the
 /// journal was replaced. Then only an entry that Weir had seen proves a loss, and anything else is a note.</summary>
-/// <remarks>Any thread. All timestamps are Unix nanoseconds.</remarks>
+/// <remarks>Thread-safe. All timestamps are Unix nanoseconds.</remarks>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalLosses(IComponentHost host, ISourcePositions positions, JournalMetrics metrics)
 {
@@ -55,7 +55,7 @@ internal sealed class JournalLosses(IComponentHost host, ISourcePositions positi
     }
 
     /// <summary>Reports, once, that all files of a sequence are gone.</summary>
-    /// <param name="isDrained">They were read to their end after they had been deleted.</param>
+    /// <param name="isDrained">Whether the files were read to their end after they had been deleted.</param>
     public void ReportGone(SourceKey source, JournalPlace place, bool isDrained)
     {
         var reported = new SourcePosition(GetKey(source), place.StoredAt * 1000, $"1 gone {source.Key}");

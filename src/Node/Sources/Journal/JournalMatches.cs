@@ -1,12 +1,12 @@
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>The argument <c>matches</c>: FIELD=value, several parted by white space.</summary>
+/// <summary>Parses the <c>matches</c> argument: FIELD=value pairs separated by whitespace.</summary>
 internal static class JournalMatches
 {
-    /// <summary>Longest name of a field that journald takes.</summary>
+    /// <summary>The longest field name that journald accepts.</summary>
     private const int NameLengthMax = 64;
 
-    /// <returns>Null: it is well-formed.</returns>
+    /// <returns>An error message, or null if the argument is valid.</returns>
     public static string? ProblemOf(string matches)
     {
         foreach (var match in Split(matches))

@@ -2,21 +2,21 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>What became of entries since the last look.</summary>
+/// <summary>Counts of entries by outcome, since the metrics were last updated.</summary>
 internal record struct EntryCounts
 {
     public int Lines;
 
-    /// <summary>Dropped: there is no field MESSAGE.</summary>
+    /// <summary>Entries dropped because they have no MESSAGE field.</summary>
     public int WithoutMessage;
 
-    /// <summary>Dropped: no label is left.</summary>
+    /// <summary>Entries dropped because they have no labels after relabeling.</summary>
     public int WithoutLabels;
 
-    /// <summary>Dropped: the relabelling rules drop them.</summary>
+    /// <summary>Entries dropped by a relabeling rule.</summary>
     public int Unwanted;
 
-    /// <summary>The journal is damaged there.</summary>
+    /// <summary>Entries that are damaged in the journal.</summary>
     public int Damaged;
 
     /// <summary>Messages longer than <see cref="JournalLines.LineBytesMax"/>: delivered in parts.</summary>
@@ -25,11 +25,12 @@ internal record struct EntryCounts
     /// <summary>Fields and messages that were cut, or left out of JSON, because they are too long.</summary>
     public int Cut;
 
-    /// <summary>Bytes that are no UTF-8.</summary>
+    /// <summary>Bytes that were replaced because they are invalid UTF-8.</summary>
     public long InvalidBytes;
 }
 
-/// <summary>What one <c>loki.source.journal</c> counts; Alloy's names where there is one.</summary>
+/// <summary>The metrics of one <c>loki.source.journal</c>. They have Alloy's names where Alloy has the same
+/// metric.</summary>
 internal sealed class JournalMetrics
 {
     private const string Component = "component_id";

@@ -28,7 +28,7 @@ internal sealed record JournalNamespace(string Name, string Folder)
         LegacyPosition = null,
     };
 
-    /// <param name="machine">Null: any.</param>
+    /// <param name="machine">The machine id to match, or null for any.</param>
     private static List<JournalNamespace> ListIn(string root, string? machine)
     {
         var found = new List<JournalNamespace>();

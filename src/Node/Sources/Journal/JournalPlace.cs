@@ -3,16 +3,15 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Where reading stands in a journal. The position's context holds it; its offset is
+/// <summary>A read position in a journal. It is stored as the context of a position whose offset is
 /// <see cref="Index"/>.</summary>
-/// <remarks>
-/// A cursor names an entry and nothing else; the index, a count of entries read, gives stages that hold lines back
-/// something to count by: a position whose offset is three less resumes three entries before the cursor.
-/// </remarks>
+/// <remarks>A cursor only identifies an entry. The index counts entries, so that stages which hold lines can move the
+/// position back: an offset that is three less resumes three entries before the cursor.</remarks>
 /// <param name="Index">Entries read since this journal was first read.</param>
-/// <param name="Given">The last timestamp given to a line, in Unix nanoseconds; 0: none was.</param>
+/// <param name="Given">The last timestamp assigned to a line, in Unix nanoseconds, or 0 if there is none.</param>
 /// <param name="Cursor">The last entry that was read, in systemd's own form.</param>
-/// <param name="Matches">What selected the entries: under other matches the last entry may be none.</param>
+/// <param name="Matches">The <c>matches</c> argument at the time. With different matches, the cursor's entry may be
+/// filtered out.</param>
 internal sealed record JournalPlace(long Index, long Given, string Cursor, string Matches)
 {
     private const string Version = "1";
@@ -23,11 +22,11 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
     /// <summary>As in <see cref="JournalFile"/>.</summary>
     public string SequenceId => Part(Cursor, "s=").ToString();
 
-    /// <summary>The sequence number of the last entry; 0: unknown.</summary>
+    /// <summary>The sequence number of the last entry, or 0 if unknown.</summary>
     public long Number => long.TryParse(
         Part(Cursor, "i="), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    /// <summary>When the last entry was stored, in microseconds since the Unix epoch; 0: unknown.</summary>
+    /// <summary>When the last entry was stored, in microseconds since the Unix epoch, or 0 if unknown.</summary>
     public long StoredAt => ReadTime(Cursor);
 
     /// <inheritdoc cref="StoredAt"/>
@@ -37,7 +36,7 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
     public SourcePosition ToPosition(SourceKey source) => new(source, Index, string.Create(
         CultureInfo.InvariantCulture, $"{Version} {Index} {Given} {Cursor} {Matches}"));
 
-    /// <returns>False: no version of Weir wrote it.</returns>
+    /// <returns>False if the context is not in Weir's format.</returns>
     public static bool TryParse(string context, out JournalPlace place)
     {
         var fields = context.Split(' ', 5);
@@ -54,7 +53,8 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
     }
 
     /// <summary>How many entries were stored between those of two cursors.</summary>
-    /// <returns>Null: they were not written by one journald, or in this order, so nobody knows.</returns>
+    /// <returns>Null if the count is unknown, because the cursors belong to different sequences or are not in ascending
+    /// order.</returns>
     public static long? EntriesBetween(string before, string after)
     {
         var writer = Part(before, "s=");
@@ -66,7 +66,8 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
         return isNumbered && to > from ? to - from - 1 : null;
     }
 
-    /// <summary>A flush copies the volatile journal into the persistent one, and numbers its entries anew.</summary>
+    /// <summary>Whether two cursors refer to the same entry. A flush copies the volatile journal into the persistent
+    /// one, and renumbers its entries.</summary>
     public static bool IsCopy(string cursor, string original) => Array.TrueForAll(
         ["b=", "m=", "t=", "x="], mark => Part(cursor, mark).SequenceEqual(Part(original, mark)));
 

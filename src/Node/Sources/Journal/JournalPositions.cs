@@ -10,7 +10,7 @@ namespace Weir.Node.Sources.Journal;
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalPositions(JournalSetting setting, AlloyStorage alloy, long since, bool isNamespace)
 {
-    /// <summary>Follows the folder in the key of a namespace's journal.</summary>
+    /// <summary>The suffix after the folder in the position key of a namespace's journal.</summary>
     public const string NamespaceMark = " namespace";
 
     /// <summary>Separates the folder from the sequence in a key.</summary>
@@ -35,7 +35,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
     public SourceKey GetKey(JournalSequence sequence) =>
         sequence.Name == _first ? _plainKey : _plainKey with { Key = _plainKey.Key + SequenceMark + sequence.Name };
 
-    /// <summary>Call it before the other members, when the journal has a sequence.</summary>
+    /// <summary>Loads the stored state. Must be called before the other members, once the journal has a
+    /// sequence.</summary>
     /// <returns>False if the files have changed meanwhile.</returns>
     public async Task<bool> TryLoadAsync(
         IJournal journal, IReadOnlyList<JournalSequence> sequences, CancellationToken cancel)
@@ -95,7 +96,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         return null;
     }
 
-    /// <summary>Promtail, Alloy and Weir up to 0.5.0 keep one cursor for the whole folder.</summary>
+    /// <summary>Splits a cursor for the whole folder, as Promtail, Alloy and Weir up to 0.5.0 store it, into one cursor
+    /// per sequence.</summary>
     private async Task<bool> TrySplitAsync(
         IJournal journal, IReadOnlyList<JournalSequence> sequences, SourcePosition position, CancellationToken cancel)
     {
@@ -119,7 +121,7 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
             _positions.Begin(place.ToPosition(GetKey(sequence))).Release();
         }
 
-        // They must be durable before the record that marks the split as done.
+        // The new positions must be durable before the record that marks the split as done.
         foreach (var sequence in sequences) await _positions.ResumeAsync(GetKey(sequence), cancel);
         return true;
     }

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Moves the lines of one sequence to the pipeline, one batch a read.</summary>
+/// <summary>Sends the lines of one sequence to the pipeline, one batch per read.</summary>
 /// <param name="whole">The journal that the sequence is part of.</param>
 /// <param name="journal">The files of the sequence. The pump owns them, unless they are the whole journal.</param>
 internal sealed class JournalPump(
@@ -14,13 +14,16 @@ internal sealed class JournalPump(
     /// </summary>
     private const long SkewMax = TimeSpan.MicrosecondsPerMinute;
 
-    /// <summary>Entries dropped in a row after which the position moves on: rules may drop nearly all.</summary>
+    /// <summary>After this many consecutive dropped entries, the position is stored even without lines. Rules may drop
+    /// nearly all entries.</summary>
     private const int DroppedMax = 10_000;
 
-    /// <summary>A batch starts this small after a small one, because each thread keeps a buffer of each size.</summary>
+    /// <summary>The initial capacity of a batch that follows a small batch. Small sizes save memory, because each
+    /// thread pools a buffer of each size.</summary>
     private const int QuietBytes = 8 * 1024, QuietLines = 32;
 
-    /// <summary>While a send takes longer, journald may write entries and remove their file.</summary>
+    /// <summary>If a send takes longer than this, journald may have written entries and removed their file
+    /// meanwhile.</summary>
     private static readonly TimeSpan SendTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly JournalLines _lines = new(journal, setting.Options.Matches);
@@ -42,7 +45,7 @@ internal sealed class JournalPump(
 
     public TimestampBacklog Backlog { get; } = new(setting.Host.Time);
 
-    /// <summary>It is the only sequence, so libsystemd follows its files.</summary>
+    /// <summary>Whether this is the journal's only sequence, in which case libsystemd tracks its files.</summary>
     public bool ReadsWhole => _journal == whole;
 
     /// <summary>The last entry is from the future, and libsystemd may skip those of the next boot.</summary>
@@ -54,10 +57,10 @@ internal sealed class JournalPump(
     /// <summary>The timestamp of the entry that <see cref="TryPeek"/> has found, in microseconds.</summary>
     public long NextAt { get; private set; }
 
-    /// <summary>When the last entry that was handed on was stored; null: none was.</summary>
+    /// <summary>The timestamp of the last entry that was sent, or null if none was.</summary>
     public DateTimeOffset? Position { get; private set; }
 
-    /// <param name="start">Applies without a position; in microseconds.</param>
+    /// <param name="start">The time to start at if there is no position, in microseconds.</param>
     public void Start(SourcePosition? position, long start)
     {
         if (position is not null
@@ -137,8 +140,8 @@ internal sealed class JournalPump(
         return isEnd && sendTime < SendTimeMax;
     }
 
-    /// <summary>Sends the held lines whose time is over. Call it when the sequence has no unread entry.</summary>
-    /// <param name="ending">Sends all of them.</param>
+    /// <summary>Sends the held lines that have timed out. Call it only when the sequence has no unread entry.</summary>
+    /// <param name="ending">Whether to send all held lines, regardless of timeouts.</param>
     public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {
         if (_lines.HoldsParts)
@@ -194,7 +197,8 @@ internal sealed class JournalPump(
         }
     }
 
-    /// <summary>Opens the files a second time, because the reader's handle is in use.</summary>
+    /// <summary>Finds the time of the last entry. Opens the files a second time, because the reader's handle is in
+    /// use.</summary>
     private long FindEnd()
     {
         using var second = ReadsWhole ? setting.Open() : whole.TryOpen(Sequence);

@@ -9,7 +9,7 @@ namespace Weir.Node.Sources.Journal;
 /// read, it reports the cause and retries.</summary>
 /// <param name="current">The component's options. A reload can change labels and receivers while the reader runs.
 /// </param>
-/// <param name="report">Gets the journal's faults whenever they may have changed.</param>
+/// <param name="report">Called with the journal's faults whenever they may have changed.</param>
 internal sealed class JournalReader(
     JournalContext context, Func<JournalSourceOptions> current, Action<IReadOnlyList<Fault>> report)
 {
@@ -25,10 +25,10 @@ internal sealed class JournalReader(
 
     public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The running pumps. Thread-safe.</summary>
     public IReadOnlyList<JournalPump> Pumps => _follower?.Pumps ?? [];
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Returns a fault if a call into the journal hangs. Thread-safe.</summary>
     public IReadOnlyList<Fault> FindHangs() => _hangs.FindFaults(Namespace?.Folder ?? current().Path);
 
     /// <summary>Runs until cancelled.</summary>
@@ -61,7 +61,8 @@ internal sealed class JournalReader(
         context.Host, context.Positions, options, context.Metrics, context.Losses, _hangs, GetForm,
         () => new FanOut(() => current().ForwardTo) { Source = context.Host }, () => context.Open(options));
 
-    /// <summary>Each reader has a form of its own, because the form caches label sets without a lock.</summary>
+    /// <summary>Returns this reader's own <see cref="JournalForm"/>. It cannot be shared, because it caches label sets
+    /// without a lock.</summary>
     private JournalForm GetForm()
     {
         var options = current();

@@ -3,7 +3,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>How lines are made of entries; swapped whole when arguments change.</summary>
+/// <summary>The labels and format with which entries become lines. It is replaced as a whole when the arguments
+/// change.</summary>
 internal sealed record JournalForm(JournalLabels Labels, bool AsJson);
 
 /// <summary>What the readers of one journal share.</summary>
@@ -12,6 +13,6 @@ internal sealed record JournalSetting(
     IComponentHost Host, ISourcePositions Positions, JournalSourceOptions Options, JournalMetrics Metrics,
     JournalLosses Losses, HangWatch Hangs, Func<JournalForm> Form, Func<FanOut> OpenInlet, Func<IJournal> Open)
 {
-    /// <summary>In microseconds since the Unix epoch, as the journal counts.</summary>
+    /// <summary>The current time in the journal's unit, microseconds since the Unix epoch.</summary>
     public long Now => (Host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 }

@@ -4,14 +4,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>What the admin endpoint shows of a journal.</summary>
-/// <param name="Path">"": this host's.</param>
-/// <param name="Position">When the last entry that was read was stored; null: none was.</param>
+/// <summary>A journal's status in the admin API.</summary>
+/// <param name="Path">The journal's folder, or "" for this host's journal.</param>
+/// <param name="Position">The timestamp of the last entry that was read, or null if none was.</param>
 public sealed record JournalStatus(string Path, DateTimeOffset? Position);
 
-/// <summary><c>loki.source.journal</c>: the entries of systemd's journal, each once, in the order of the journal.
-/// </summary>
-/// <remarks>One reader follows the main journal, and one each selected namespace.</remarks>
+/// <summary><c>loki.source.journal</c>: reads each entry of the systemd journal once, in order.</summary>
+/// <remarks>There is one reader for the main journal, and one for each selected namespace.</remarks>
 internal sealed class JournalSource : Component<JournalSourceOptions>, IProgressSource
 {
     private readonly RunningArguments<JournalSourceOptions> _arguments = new();
@@ -29,7 +28,7 @@ internal sealed class JournalSource : Component<JournalSourceOptions>, IProgress
         _namespaces = new NamespaceReaders(_context, () => Options);
     }
 
-    /// <summary>Where an Alloy before this node kept its positions.</summary>
+    /// <summary>The folder in which a previous Alloy installation kept its positions.</summary>
     public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
 
     /// <summary>A <see cref="JournalStatus"/>.</summary>

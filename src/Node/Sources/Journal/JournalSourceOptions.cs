@@ -49,11 +49,12 @@ public sealed record JournalSourceOptions : IValidated
     [Block("legacy_position")]
     public LegacyPositionOptions? LegacyPosition { get; init; }
 
-    /// <summary>Whether it reads the journal of this host. Promtail configurations usually name its folder.</summary>
+    /// <summary>Whether the component reads this host's journal. Promtail configurations usually name its folder
+    /// explicitly.</summary>
     internal bool IsLocal => Path.TrimEnd('/') is "" or "/var/log/journal" or "/run/log/journal"
         or "/var/run/log/journal" or "/rootfs/var/log/journal" or "/rootfs/run/log/journal";
 
-    /// <summary>Whether both read the same entries.</summary>
+    /// <summary>Whether both sets of options select the same entries.</summary>
     internal bool ReadsLike(JournalSourceOptions other) =>
         Path == other.Path && Matches == other.Matches && OptionEquality.AreEqual(Namespaces, other.Namespaces);
 

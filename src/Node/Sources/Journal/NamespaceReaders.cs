@@ -4,8 +4,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Keeps a reader for each journal namespace that a component's options select, and notes the others.
-/// </summary>
+/// <summary>Runs a reader for each selected journal namespace, and reports a note for the unselected ones.</summary>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class NamespaceReaders(JournalContext context, Func<JournalSourceOptions> current)
 {
@@ -20,10 +19,10 @@ internal sealed class NamespaceReaders(JournalContext context, Func<JournalSourc
     private volatile Running[] _running = [];
     private volatile IReadOnlyList<Fault> _unread = [];
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The running readers. Thread-safe.</summary>
     public IEnumerable<JournalReader> Readers => _running.Select(running => running.Reader);
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Returns the faults of all namespaces. Thread-safe.</summary>
     public IEnumerable<Fault> FindFaults() =>
         [.. _unread, .. _hangs.FindFaults(current().Path), .. _running.SelectMany(running => running.Faults)];
 

@@ -4,9 +4,9 @@ using System.Text;
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>The fields by which a container engine marks an entry as a part of a long line.</summary>
-/// <remarks>Docker cuts a line at 16 KiB, and Podman's conmon at about 8 KiB. Both set
-/// <c>CONTAINER_PARTIAL_MESSAGE=true</c> on every part but the last, and tell stdout from stderr by the priority. Only
-/// Docker numbers its lines, with <c>CONTAINER_PARTIAL_ID</c>. One user at a time.</remarks>
+/// <remarks>Docker splits a line at 16 KiB, and Podman's conmon at about 8 KiB. Both set
+/// <c>CONTAINER_PARTIAL_MESSAGE=true</c> on every part but the last, and distinguish stdout from stderr by the
+/// priority. Only Docker identifies its lines, with <c>CONTAINER_PARTIAL_ID</c>. Not thread-safe.</remarks>
 internal sealed class PartMarks
 {
     private readonly ArrayBufferWriter<byte> _container = new(), _priority = new(), _process = new(), _line = new();
@@ -17,7 +17,7 @@ internal sealed class PartMarks
     /// <summary>More parts of its line follow.</summary>
     public bool IsPartial { get; private set; }
 
-    /// <summary>The next entry begins.</summary>
+    /// <summary>Starts a new entry.</summary>
     public void Begin()
     {
         _container.ResetWrittenCount();
@@ -39,7 +39,8 @@ internal sealed class PartMarks
     /// <summary>Identifies the container's stdout or stderr. Each has at most one unfinished line.</summary>
     public string CreateStreamKey() => Join(_container, _priority);
 
-    /// <summary>Differs if the stream has gone on to another line, as after a restart of the container.</summary>
+    /// <summary>Identifies the line. The key changes when the stream starts another line, as after a restart of the
+    /// container.</summary>
     public string CreateLineKey() => Join(_process, _line);
 
     private static string Join(ArrayBufferWriter<byte> first, ArrayBufferWriter<byte> second) =>

@@ -4,8 +4,8 @@ using Weir.Protocol.Batches;
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>The parts of a container's line that have been read so far.</summary>
-/// <param name="Resume">The index from which a restart reads all of them again.</param>
-/// <param name="Timestamp">Of the first part, as are the labels.</param>
+/// <param name="Resume">The entry index from which a restart reads all parts again.</param>
+/// <param name="Timestamp">The timestamp of the first part. The labels come from that part too.</param>
 /// <param name="Labels">Null if a rule drops the line.</param>
 internal sealed record PartialLine(string StreamKey, string LineKey, long Resume, long Timestamp, LabelSet? Labels)
 {
@@ -25,7 +25,8 @@ internal sealed class PartialLines
     /// within a line, or if journald's rate limit drops it.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(15);
 
-    /// <summary>Each can have <see cref="JournalLines.FieldBytesMax"/>.</summary>
+    /// <summary>Maximum number of unfinished lines. Each can hold up to
+    /// <see cref="JournalLines.FieldBytesMax"/>.</summary>
     public const int LinesMax = 64;
 
     private readonly List<PartialLine> _lines = []; // in the order of their first parts

@@ -8,7 +8,8 @@ namespace Weir.Node.Sources.Journal;
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, bool isJournald)
 {
-    /// <summary>A check walks through files, and some journals have harmless jumps in every batch.</summary>
+    /// <summary>The pause after a check that found no loss. A check reads whole files, and some journals have harmless
+    /// jumps in every batch.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(30);
 
     private const int DamagedFilesMax = 1024;

@@ -4,9 +4,9 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>Tokens for the identity that the variables of Azure's own programs name: an application with a secret, a
-/// workload identity, or else the managed identity of the machine.</summary>
-/// <param name="environment">Values of variables; null where one is not set.</param>
+/// <summary>Fetches tokens for the identity in Azure's standard environment variables: an application with a secret, a
+/// workload identity, or else the machine's managed identity.</summary>
+/// <param name="environment">Returns an environment variable's value, or null if it is not set.</param>
 internal sealed class AzureTokens(IReadOnlyList<string> scopes, Func<string, string?> environment, TimeProvider time)
     : TokenCredentials(Block, CreateClient(environment, time), time)
 {
@@ -14,13 +14,13 @@ internal sealed class AzureTokens(IReadOnlyList<string> scopes, Func<string, str
     private const string Secret = "AZURE_CLIENT_SECRET";
     private const string TokenFile = "AZURE_FEDERATED_TOKEN_FILE";
 
-    /// <summary>As in Alloy.</summary>
+    /// <summary>The timeout of a token request, as in Alloy.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>For a token that does not say.</summary>
+    /// <summary>The assumed lifetime of a token without an expiry time.</summary>
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromHours(1);
 
-    /// <exception cref="CredentialException">There is none.</exception>
+    /// <exception cref="CredentialException">No token could be obtained.</exception>
     public async Task<Expiring<string>> GetAsync(CancellationToken cancel)
     {
         var (header, lasts) = await FetchAsync(cancel);
@@ -48,7 +48,7 @@ internal sealed class AzureTokens(IReadOnlyList<string> scopes, Func<string, str
 
     private static HttpClient CreateClient(Func<string, string?> environment, TimeProvider time)
     {
-        // No proxy can ask the machine.
+        // The instance metadata service is not reachable through a proxy.
         var proxy = new ProxyOptions { FromEnvironment = IsApplication(environment) };
         var client = HttpClients.Create(new HttpClientOptions { Proxy = proxy }, time);
         client.Timeout = Timeout;

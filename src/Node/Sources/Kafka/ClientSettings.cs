@@ -6,11 +6,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>What librdkafka is told, and the times of a member.</summary>
+/// <summary>The librdkafka properties and the timing of a consumer group member.</summary>
 internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, string?> environment)
 {
-    /// <summary>Most bytes of one answer, and of the messages that wait in the library. One larger batch of a producer
-    /// is still read.</summary>
+    /// <summary>Maximum size of a fetch response, and of librdkafka's message queue. A single larger producer batch is
+    /// still read.</summary>
     private const int FetchBytesMax = 4 * 1024 * 1024;
 
     // Where the Debian and Red Hat families keep trusted certificates.
@@ -20,16 +20,16 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
     /// <summary>The longest that a member waits for metadata, or for its pipeline in a rebalance.</summary>
     public static readonly TimeSpan BlockedMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>A member that does not poll for so long leaves its partitions to the others.</summary>
+    /// <summary>A member that does not poll for this long loses its partitions to other members.</summary>
     private static readonly TimeSpan PollIntervalMax = 2 * BlockedMax;
 
-    /// <summary>How long the loop, and a broker, wait for a message; and how often offsets are committed.</summary>
+    /// <summary>The poll timeout, the broker's fetch wait, and the interval between offset commits.</summary>
     public TimeSpan Turn { get; } = TimeSpan.FromSeconds(Math.Min(1, options.SessionTimeout.TotalSeconds / 10));
 
-    /// <summary>Three fit into a session, with time to spare.</summary>
+    /// <summary>The heartbeat interval. Three heartbeats fit into the session timeout, with time to spare.</summary>
     public TimeSpan Heartbeat { get; } = TimeSpan.FromSeconds(Math.Min(3, options.SessionTimeout.TotalSeconds * 0.3));
 
-    /// <param name="commits">Whether the group is told what was read.</param>
+    /// <param name="commits">Whether offsets are committed to the consumer group.</param>
     /// <exception cref="ComponentException">A certificate cannot be read, or credentials are missing.</exception>
     public Dictionary<string, string> ToProperties(bool commits)
     {
@@ -45,7 +45,7 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
             ["heartbeat.interval.ms"] = Text(Heartbeat),
             ["max.poll.interval.ms"] =
                 Text(options.SessionTimeout > PollIntervalMax ? options.SessionTimeout : PollIntervalMax),
-            // The library commits only what it is given, and it is given only what the spool has.
+            // librdkafka commits only offsets that Weir stores explicitly, and those only cover data in the spool.
             ["enable.auto.offset.store"] = "false",
             ["enable.auto.commit"] = commits ? "true" : "false",
             ["auto.commit.interval.ms"] = Text(Turn),
@@ -56,10 +56,10 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
             ["fetch.wait.max.ms"] = Text(Turn),
             ["fetch.max.bytes"] = Text(FetchBytesMax),
             ["queued.max.messages.kbytes"] = Text(FetchBytesMax / 1024),
-            // The default of a second would allow one full queue a second.
+            // The default of one second would limit throughput to one full queue per second.
             ["fetch.queue.backoff.ms"] = "50",
             ["fetch.error.backoff.ms"] = Text(Turn / 4),
-            // The end of a partition shows that it can be read again, also when no message comes.
+            // An end-of-partition event shows that a partition is readable again, even if it has no new messages.
             ["enable.partition.eof"] = "true",
             ["enable.metrics.push"] = "false",
             ["socket.keepalive.enable"] = "true",
@@ -73,7 +73,7 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
 
     private void AddTls(TlsOptions tls, Dictionary<string, string> properties)
     {
-        _ = new TlsMaterial(tls); // says what is wrong with a file better than OpenSSL does
+        _ = new TlsMaterial(tls); // reports a bad file more clearly than OpenSSL does
         Add("ssl.ca.location", tls.CaFile);
         Add("ssl.ca.pem", tls.CaPem);
         if (string.IsNullOrEmpty(tls.CaFile) && string.IsNullOrEmpty(tls.CaPem)) Add("ssl.ca.pem", ReadSystemRoots());
@@ -82,8 +82,8 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
         Add("ssl.key.location", tls.KeyFile);
         Add("ssl.key.pem", tls.KeyPem?.Reveal());
         if (tls.InsecureSkipVerify) Add("enable.ssl.certificate.verification", "false");
-        // The library has no setting for the version. This list is for TLS 1.2, and nothing in it works without a
-        // shared key.
+        // librdkafka has no setting for the TLS version. This TLS 1.2 cipher list requires a pre-shared key, so only
+        // TLS 1.3 can succeed.
         if (tls.VersionMin == TlsVersion.Tls13) Add("ssl.cipher.suites", "kPSK");
 
         void Add(string name, string? value)
@@ -125,7 +125,7 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
     {
         properties["sasl.mechanism"] = sasl.Mechanism.Length > 0 ? sasl.Mechanism : "PLAIN";
         if (sasl.Mechanism == KafkaSaslOptions.Bearer) return;
-        // Not at the load: they often come from variables that `weir validate` does not have.
+        // Not checked at load time, because credentials often come from variables that `weir validate` does not have.
         if (sasl is not { User.Length: > 0, Password.IsEmpty: false })
             throw new ComponentException("user or password is empty: set both in sasl_config");
         (properties["sasl.username"], properties["sasl.password"]) = (sasl.User, sasl.Password.Reveal());

@@ -7,8 +7,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Kafka;
 
 /// <summary>One consumer of librdkafka, from its first connection until it leaves the group.</summary>
-/// <remarks>One thread uses it. The library calls back on that thread, while it is asked for a message or closed.
-/// </remarks>
+/// <remarks>Used by one thread. librdkafka invokes its callbacks on that thread, during a poll or a close.</remarks>
 internal sealed class GroupMember : IDisposable
 {
     private readonly KafkaContext _context;
@@ -24,10 +23,10 @@ internal sealed class GroupMember : IDisposable
     private readonly IConsumer<int, int> _consumer;
     private readonly HashSet<TopicPartition> _paused = [];
 
-    /// <summary>Bytes of the messages that this turn has read.</summary>
+    /// <summary>The bytes of the messages read in the current iteration of the loop.</summary>
     private long _turnBytes;
 
-    /// <exception cref="ComponentException">The options cannot work.</exception>
+    /// <exception cref="ComponentException">The options are unusable.</exception>
     public GroupMember(KafkaContext context, KafkaSourceOptions options, CancellationToken cancel)
     {
         (_context, _cancel) = (context, cancel);
@@ -42,10 +41,10 @@ internal sealed class GroupMember : IDisposable
         _partitions = new OwnedPartitions(context, options, lines, _health, _handOver.Token);
     }
 
-    /// <summary>Any thread can read it.</summary>
+    /// <summary>The status of the assigned partitions. Thread-safe.</summary>
     public IReadOnlyList<KafkaPartitionStatus> Partitions => _partitions.Status;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Returns the backlog and faults of the assigned partitions. Thread-safe.</summary>
     public SourceProgress ReadProgress() =>
         new([.. _partitions.Readers.Select(reader => reader.Unread).Where(one => one.Amount > 0)], _ends.LastContact)
         {
@@ -53,7 +52,7 @@ internal sealed class GroupMember : IDisposable
         };
 
     /// <summary>Reads until it is cancelled, or needs other certificates. Then it leaves the group.</summary>
-    /// <exception cref="ComponentException">The library cannot go on.</exception>
+    /// <exception cref="ComponentException">librdkafka reported a fatal error.</exception>
     public void Run()
     {
         try
@@ -64,7 +63,7 @@ internal sealed class GroupMember : IDisposable
             }
             finally
             {
-                // The library would wait for the brokers. The spool has the positions without them.
+                // Close would wait for unreachable brokers. The positions are safe in the spool anyway.
                 if (_health.IsCutOff || _context.IsTrial) _partitions.GiveUp(_consumer);
                 else _consumer.Close();
             }
@@ -129,7 +128,7 @@ internal sealed class GroupMember : IDisposable
             }
 
             if (!_topics.IsDue || _cancel.IsCancellationRequested) continue;
-            // The library reads certificates once. Open connections need no new ones.
+            // librdkafka loads certificates only once. Restart for new ones only if connections fail.
             if (_health.DoubtsBrokers && _certificates?.HaveChanged() == true) return;
             if (_topics.FindChange(_consumer) is { } topics) Subscribe(topics);
         }
@@ -178,8 +177,9 @@ internal sealed class GroupMember : IDisposable
         else _consumer.Unsubscribe();
     }
 
-    /// <param name="pauses">Pauses the partition of a message, which itself goes into the next batch.</param>
-    /// <returns>False: nothing came.</returns>
+    /// <param name="pauses">Whether to pause the message's partition. The message itself goes into the next
+    /// batch.</param>
+    /// <returns>False if the poll returned nothing.</returns>
     private bool TryRead(TimeSpan wait, bool pauses = false)
     {
         try
@@ -217,7 +217,7 @@ internal sealed class GroupMember : IDisposable
         else _health.Fail(error, place.Topic);
     }
 
-    /// <summary>The library asks when four fifths of a token's life are over, and 10 s after a failure.</summary>
+    /// <summary>librdkafka calls this after four fifths of a token's lifetime, and 10 s after a failure.</summary>
     private void RenewToken(IClient client, IReadOnlyList<string> scopes)
     {
         try
@@ -229,7 +229,7 @@ internal sealed class GroupMember : IDisposable
         }
         catch (Exception failed) when (failed is CredentialException or KafkaException)
         {
-            // It comes back as an error of the library.
+            // librdkafka passes the failure to the error handler.
             client.OAuthBearerSetTokenFailure(failed.Message);
         }
     }

@@ -19,11 +19,11 @@ public sealed record KafkaAuthenticationOptions : IValidated
     [Block("sasl_config")]
     public KafkaSaslOptions? Sasl { get; init; }
 
-    /// <summary>Null: connections are not encrypted.</summary>
+    /// <summary>The TLS options in effect, or null if connections are not encrypted.</summary>
     internal TlsOptions? UsedTls => Type == "ssl" ? Tls ?? new() : UsedSasl is { UseTls: true } sasl
         ? sasl.Tls ?? new() : null;
 
-    /// <summary>Null: Weir does not log in.</summary>
+    /// <summary>The SASL options in effect, or null if SASL is not used.</summary>
     internal KafkaSaslOptions? UsedSasl => Type == "sasl" ? Sasl ?? new() : null;
 
     /// <inheritdoc/>

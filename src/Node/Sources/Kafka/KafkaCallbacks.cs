@@ -16,7 +16,8 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
     private const string Imports = "Confluent.Kafka.Impl.Librdkafka";
     private const string Native = "librdkafka";
 
-    /// <summary>By the opaque value of the client. A late call finds nothing, where a handle would dangle.</summary>
+    /// <summary>The callbacks by each client's opaque id. A late callback finds no entry here, whereas a GC handle
+    /// would dangle.</summary>
     private static readonly ConcurrentDictionary<nint, KafkaCallbacks> Clients = new();
 
     private static readonly Lazy<bool> Interception = new(InterceptAll);
@@ -31,7 +32,7 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
 
     private enum Kind { Rebalance, Commit, Error, Log, Token }
 
-    /// <summary>Builds the consumer. Dispose it before this object.</summary>
+    /// <summary>Builds the consumer. The caller must dispose the consumer before this object.</summary>
     public IConsumer<TKey, TValue> Build<TKey, TValue>(ConsumerBuilder<TKey, TValue> builder)
     {
         KafkaLibrary.Load(); // sets the fields that are replaced
@@ -69,7 +70,7 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
             ?.GetField(name, BindingFlags.NonPublic | BindingFlags.Static)
             ?? throw new MissingFieldException(Imports, name);
         var original = (Delegate)field.GetValue(null)!;
-        // Action is contravariant, so this one fits the field whatever its type of delegate.
+        // Action is contravariant, so this value fits the field whatever its delegate type is.
         field.SetValue(null, new Action<nint, Delegate>((conf, handler) =>
         {
             if (_building is not { } client)

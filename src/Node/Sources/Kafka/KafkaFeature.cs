@@ -2,8 +2,8 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>Reads topics of Kafka.</summary>
-/// <param name="isTrial">Nothing is delivered.</param>
+/// <summary>Registers <c>loki.source.kafka</c>.</summary>
+/// <param name="isTrial">Whether this is a dry run, in which nothing is delivered.</param>
 internal sealed class KafkaFeature(bool isTrial) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -8,11 +8,11 @@ namespace Weir.Node.Sources.Kafka;
 internal sealed record TimedFault(Fault Fault, long Timestamp);
 
 /// <summary>Classifies and counts the errors of the library, and reports the component's faults.</summary>
-/// <remarks>The library never says that an error is over. So each holds until what failed is seen to work. Only the
-/// loop of the member uses it, except for <see cref="Note"/> and <see cref="FindTimedFaults"/>.</remarks>
+/// <remarks>librdkafka never reports that an error has ended, so each fault stays until the failed operation succeeds.
+/// Only the member's loop uses this class, except for <see cref="Note"/> and <see cref="FindTimedFaults"/>.</remarks>
 internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions options)
 {
-    // What can fail beside a topic. No topic has a space in its name.
+    // Keys for faults that do not belong to a topic. Topic names cannot contain a space.
     private const string Brokers = " brokers";
     private const string Group = " group";
 
@@ -30,13 +30,13 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     private bool _hasTopics;
     private volatile TimedFault? _rebalance, _reset;
 
-    /// <summary>A connection has failed since the brokers last answered.</summary>
+    /// <summary>Whether a connection has failed since the brokers last responded.</summary>
     public bool DoubtsBrokers => _refusal is not null;
 
-    /// <summary>No broker answers.</summary>
+    /// <summary>Whether all brokers are unreachable.</summary>
     public bool IsCutOff => _troubles.ContainsKey(Brokers);
 
-    /// <summary>A connection has failed. That is no trouble while another broker answers.</summary>
+    /// <summary>Records a failed connection. It is not reported as a fault while another broker responds.</summary>
     public void FailConnection(Error error)
     {
         if (error.Code == ErrorCode.Local_AllBrokersDown)
@@ -47,15 +47,15 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
 
         var refusal = Explain(error);
         Count(refusal);
-        // One broker that refuses says more than others that are away.
+        // A rejection by one broker is more informative than other brokers being unreachable.
         if (refusal.Reason != Unreachable || _refusal is null or (Unreachable, _)) _refusal = refusal;
     }
 
-    /// <summary>No broker has answered a question.</summary>
+    /// <summary>Reports that no broker responded to a request.</summary>
     public void MissBrokers(Error error) => Set(Brokers, _refusal?.Fault ?? CreateUnreachable(error.Reason));
 
-    /// <summary>A broker has answered.</summary>
-    /// <param name="missing">The configured topics and patterns for which it has no topic.</param>
+    /// <summary>Clears the broker fault after a broker has responded.</summary>
+    /// <param name="missing">The configured topics and patterns that match no existing topic.</param>
     public void SeeBrokers(IReadOnlyList<string> missing)
     {
         foreach (var _ in missing.Except(_missing)) context.Metrics.CountError("topic");
@@ -64,8 +64,8 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         Report();
     }
 
-    /// <summary>A request has failed.</summary>
-    /// <param name="topic">Null: it was one of the group.</param>
+    /// <summary>Counts and reports a failed request.</summary>
+    /// <param name="topic">The request's topic, or null for a consumer group request.</param>
     public Fault Fail(Error error, string? topic)
     {
         var trouble = Explain(error, topic);
@@ -74,10 +74,10 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         return trouble.Fault;
     }
 
-    /// <summary>The group has given partitions, or has taken offsets.</summary>
+    /// <summary>Clears the group's fault after a successful assignment or commit.</summary>
     public void SeeGroup() => Set(Group, null);
 
-    /// <summary>A topic was read, or is read no more.</summary>
+    /// <summary>Clears a topic's fault after the topic was read or unassigned.</summary>
     public void SeeTopic(string topic) => Set(topic, null);
 
     public void Subscribe(bool hasTopics)
@@ -103,7 +103,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         Count(("offset_reset", fault));
     }
 
-    /// <param name="stall">Of a partition. A stall is reported only if no error explains it.</param>
+    /// <param name="stall">A stalled partition, if any. A stall is reported only if no error explains it.</param>
     public IEnumerable<Fault> FindTimedFaults(TimedFault? stall)
     {
         var time = context.Host.Time;
@@ -112,20 +112,20 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         if (_reset is { } reset && time.GetElapsedTime(reset.Timestamp) < LossShownFor) yield return reset.Fault;
     }
 
-    /// <summary>Says what the member does while nothing is wrong.</summary>
+    /// <summary>Sets the status text that is shown while the component is healthy.</summary>
     public void Tell(string doing)
     {
         _doing = doing;
         Report();
     }
 
-    /// <summary>Takes a line of the library's log, from any thread.</summary>
+    /// <summary>Handles a log message of librdkafka. Thread-safe.</summary>
     public void Note(LogMessage line)
     {
         var isWarning = line.Level <= SyslogLevel.Warning;
         if (isWarning && line.Facility == "OFFSET")
             ResetOffset(KafkaFaults.OffsetReset.Create().With("error", line.Message));
-        // Failed connections come as errors too.
+        // Failed connections also reach the error handler, which logs them.
         else if (isWarning && line.Facility is not ("FAIL" or "ERROR")) context.Warn(line.Message);
         else context.Host.Events.Log.Write(LogSeverity.Debug, context.Host.Id, line.Message);
     }
@@ -159,7 +159,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         context.Warn(error.Fault.Message, new LogField("code", error.Fault.Code));
     }
 
-    /// <param name="fault">Null: it works.</param>
+    /// <param name="fault">The fault, or null to clear it.</param>
     private void Set(string what, Fault? fault)
     {
         if (fault is not null) _troubles[what] = fault;

@@ -10,7 +10,7 @@ internal static class KafkaLibrary
 {
     /// <remarks>Confluent.Kafka finds its imports by reflection, so the native build has to keep them. It keeps only
     /// those for <c>librdkafka.so</c>: the search for another build then ends in an invalid operation.</remarks>
-    /// <exception cref="ComponentException">It is not there.</exception>
+    /// <exception cref="ComponentException">librdkafka cannot be loaded.</exception>
     [DynamicDependency(
         DynamicallyAccessedMemberTypes.PublicMethods | DynamicallyAccessedMemberTypes.NonPublicMethods,
         "Confluent.Kafka.Impl.NativeMethods.NativeMethods", "Confluent.Kafka")]

@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>What one <c>loki.source.kafka</c> counts. Alloy's counts nothing.</summary>
+/// <summary>The metrics of one <c>loki.source.kafka</c>. Alloy's component has none.</summary>
 internal sealed class KafkaMetrics(NodeEvents events, string component)
 {
     private const string Id = "component_id";
@@ -32,14 +32,14 @@ internal sealed class KafkaMetrics(NodeEvents events, string component)
         if (messages > 0) _changed.With(component, reason).Add(messages);
     }
 
-    /// <summary>A message cannot be read, and is passed over.</summary>
+    /// <summary>Counts a message that was skipped because it is unreadable.</summary>
     public void CountMalformed()
     {
         _dropped.With(component, "malformed").Increment();
         events.Ledger.Missed(component, "malformed", 1);
     }
 
-    /// <summary>The rules drop messages.</summary>
+    /// <summary>Counts messages that relabeling rules dropped.</summary>
     public void CountUnwanted(long messages)
     {
         if (messages == 0) return;

@@ -5,8 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary><c>loki.source.kafka</c>: a member of a consumer group. Where none can be made (no library, no
-/// certificate), the component is unhealthy, says what to do, and tries again.</summary>
+/// <summary><c>loki.source.kafka</c>: reads topics as a consumer group member. If the consumer cannot be created, for
+/// example without the library or a certificate, the component reports a fault and retries.</summary>
 /// <seealso href="docs/decisions/0065-kafka.md"/>
 internal sealed class KafkaSource(IComponentHost host, ISourcePositions positions, Func<string, string?> environment)
     : Component<KafkaSourceOptions>(host), IProgressSource
@@ -34,7 +34,7 @@ internal sealed class KafkaSource(IComponentHost host, ISourcePositions position
         {
             try
             {
-                // The library blocks, and calls back from within: it gets a thread of its own.
+                // librdkafka's calls block and run callbacks, so the member gets a dedicated thread.
                 await Task.Factory.StartNew(
                     () => Read(options, () => failures = 0, either),
                     either, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -18,8 +18,8 @@ public sealed record KafkaSourceOptions : IValidated
     [Argument("brokers", Required = true)]
     public IReadOnlyList<string> Brokers { get; init; } = [];
 
-    /// <summary>Topics to read. One that begins with <c>^</c> is a regular expression; new topics that match are found
-    /// within 30 seconds.</summary>
+    /// <summary>Topics to read. An entry that begins with <c>^</c> is a regular expression; new topics that match are
+    /// found within 30 seconds.</summary>
     [Argument("topics", Required = true)]
     public IReadOnlyList<string> Topics { get; init; } = [];
 
@@ -62,7 +62,7 @@ public sealed record KafkaSourceOptions : IValidated
     [Block("authentication")]
     public KafkaAuthenticationOptions Authentication { get; init; } = new();
 
-    /// <summary>Alloy takes Promtail's name for an empty one.</summary>
+    /// <summary>The effective group id. As in Alloy, an empty <c>group_id</c> means Promtail's default.</summary>
     internal string Group => GroupId.Length > 0 ? GroupId : "promtail";
 
     internal static bool IsPattern(string topic) => topic.StartsWith('^');
@@ -82,7 +82,8 @@ public sealed record KafkaSourceOptions : IValidated
             problems.Add("assignor", $"\"{Assignor}\" is not supported", "use range, roundrobin or sticky");
     }
 
-    /// <summary>Whether a member of the group can stay one with the other options: only its lines differ.</summary>
+    /// <summary>Whether the options differ only in how lines are labelled, timestamped or forwarded, so that the member
+    /// can stay in its group.</summary>
     internal bool JoinsLike(KafkaSourceOptions other) => OptionEquality.AreEqual(this, other with
     {
         ForwardTo = ForwardTo, Labels = Labels, RelabelRules = RelabelRules,

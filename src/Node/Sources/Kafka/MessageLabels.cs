@@ -5,14 +5,15 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>The labels of the messages of one partition. The rules run once, unless they read key or offset.</summary>
+/// <summary>Computes the labels for one partition's messages. The relabeling rules run only once, unless they use the
+/// message key or offset.</summary>
 internal sealed class MessageLabels
 {
     private const string Meta = "__meta_kafka_";
     private const string KeyName = Meta + "message_key";
     private const string OffsetName = Meta + "message_offset";
 
-    /// <summary>Keys whose labels are remembered.</summary>
+    /// <summary>Maximum number of message keys whose labels are cached.</summary>
     private const int KeysMax = 1000;
     private const int KeyBytesMax = 256;
 
@@ -38,10 +39,10 @@ internal sealed class MessageLabels
         _constant = Apply([], 0);
     }
 
-    /// <summary>Those that it was made of.</summary>
+    /// <summary>The options that this object was built from.</summary>
     public KafkaSourceOptions Options { get; }
 
-    /// <returns>Null: a rule drops the message.</returns>
+    /// <returns>Null if a relabeling rule drops the message.</returns>
     public LabelSet? Get(ReadOnlySpan<byte> key, long offset)
     {
         if (_readsOffset) return Apply(key, offset);
@@ -56,7 +57,7 @@ internal sealed class MessageLabels
         if (Options.RelabelRules.Apply(_target) is not { } labels) return null;
         var shown = _host.Labels.Of(
             labels.Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)));
-        // Loki refuses a line without a label.
+        // Loki rejects a line without labels.
         return shown.Count > 0 ? shown : _host.Labels.Of([new Label("job", _host.Id)]);
     }
 }

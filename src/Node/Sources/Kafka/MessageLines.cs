@@ -6,13 +6,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>Makes a line of the message that the library has just read.</summary>
+/// <summary>Converts the message that librdkafka has just read to a line.</summary>
 internal sealed class MessageLines(KafkaContext context)
 {
-    /// <summary>Four times what a broker takes unless it is told otherwise, and the most that Loki takes.</summary>
+    /// <summary>Longer messages are truncated. This is four times a broker's default limit, and the most that Loki
+    /// accepts.</summary>
     public const int LineBytesMax = 4 * 1024 * 1024;
 
-    /// <summary>The rules see no more of a key. Loki's limit for the value of a label is half of it.</summary>
+    /// <summary>Message keys are truncated to this length for relabeling. It is twice Loki's limit for a label
+    /// value.</summary>
     private const int KeyBytesMax = 4096;
 
     private const long MillisecondsMax = long.MaxValue / UnixNanoseconds.PerMillisecond;
@@ -26,14 +28,14 @@ internal sealed class MessageLines(KafkaContext context)
 
     public MessagePart Key { get; } = new(KeyBytesMax);
 
-    /// <remarks>With the rest of a character that begins before the limit.</remarks>
+    /// <remarks>Three extra bytes hold the rest of a character that starts before the limit.</remarks>
     public MessagePart Value { get; } = new(LineBytesMax + 3);
 
-    /// <summary>Reads the clock for the lines that follow.</summary>
+    /// <summary>Creates a batch, and reads the clock once for all its lines.</summary>
     public LogBatch CreateBatch()
     {
         _now = UnixNanoseconds.Of(context.Host.Time.GetUtcNow());
-        // Small: a quiet partition brings few lines at a time.
+        // Start small, because a quiet partition has few lines at a time.
         return new LogBatch(bytes: 16 * 1024, entries: 128);
     }
 
@@ -62,7 +64,7 @@ internal sealed class MessageLines(KafkaContext context)
         if (isCut && _cut++ == 0) Warn(message, "is truncated at 4 MiB: have producers send one message per line");
     }
 
-    /// <summary>Counts what was added since the last call.</summary>
+    /// <summary>Adds the counts since the last call to the metrics.</summary>
     public void Count()
     {
         context.Metrics.Messages.Add(_read);
@@ -72,7 +74,7 @@ internal sealed class MessageLines(KafkaContext context)
         _read = _unwanted = _cut = _repaired = 0;
     }
 
-    /// <summary>Ends a line that is too long before a character, not within one.</summary>
+    /// <summary>Truncates an overlong line at a character boundary.</summary>
     private static ReadOnlySpan<byte> Cut(ReadOnlySpan<byte> line)
     {
         if (line.Length <= LineBytesMax) return line;
@@ -81,8 +83,7 @@ internal sealed class MessageLines(KafkaContext context)
         return line[..end];
     }
 
-    /// <summary>Loki keeps one of two equal lines with equal timestamps, so each line gets a nanosecond of its
-    /// own.</summary>
+    /// <summary>Loki deduplicates equal lines with equal timestamps, so arrival times are made unique.</summary>
     private long TimeOf(ConsumeResult<int, int> message, KafkaSourceOptions options)
     {
         var sent = message.Message.Timestamp.UnixTimestampMs;

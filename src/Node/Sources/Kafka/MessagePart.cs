@@ -2,13 +2,14 @@ using Confluent.Kafka;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>Keeps the key or the value of the last message, so that the library makes no array for each.</summary>
-/// <param name="bytesMax">The rest of a longer one is left out.</param>
+/// <summary>A reusable buffer for the key or the value of the last message, which avoids an allocation per
+/// message.</summary>
+/// <param name="bytesMax">Longer data is truncated.</param>
 internal sealed class MessagePart(int bytesMax) : IDeserializer<int>
 {
     private const int BytesFirst = 4096;
 
-    /// <summary>A larger buffer is given up with the next short message.</summary>
+    /// <summary>A larger buffer is released when the next short message arrives.</summary>
     private const int KeptBytesMax = 256 * 1024;
 
     private byte[] _buffer = new byte[BytesFirst];
@@ -16,7 +17,7 @@ internal sealed class MessagePart(int bytesMax) : IDeserializer<int>
 
     public ReadOnlySpan<byte> Bytes => _buffer.AsSpan(0, _length);
 
-    /// <returns>Its whole length.</returns>
+    /// <returns>The length of the data before truncation.</returns>
     public int Deserialize(ReadOnlySpan<byte> data, bool isNull, SerializationContext context)
     {
         _length = Math.Min(data.Length, bytesMax);

@@ -2,35 +2,36 @@ using Confluent.Kafka;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>The partitions that the group has given to this member. Only its thread uses it.</summary>
-/// <param name="handOver">Cancelled some time after a stop.</param>
+/// <summary>The partitions that are assigned to this group member. Used only by the member's thread.</summary>
+/// <param name="handOver">Cancelled when the grace period after a stop has ended.</param>
 internal sealed class OwnedPartitions(
     KafkaContext context, KafkaSourceOptions options, MessageLines lines, KafkaHealth health,
     CancellationToken handOver) : IDisposable
 {
     private readonly Dictionary<TopicPartition, PartitionReader> _owned = [];
 
-    /// <summary>Given up, and their last offset is on its way to the group.</summary>
+    /// <summary>Revoked partitions whose last offset has not been confirmed by the group yet.</summary>
     private readonly Dictionary<TopicPartition, PartitionReader> _leaving = [];
 
-    /// <summary>The library remembers its commits across rebalances.</summary>
+    /// <summary>The auto-commit floors of revoked partitions, because librdkafka remembers its commits across
+    /// rebalances.</summary>
     private readonly Dictionary<TopicPartition, long> _autoCommitFloors = [];
 
     private volatile PartitionReader[] _shown = [];
 
-    /// <summary>The one that got the last message.</summary>
+    /// <summary>The reader that received the last message.</summary>
     private PartitionReader? _open;
 
-    /// <summary>Any thread can read it.</summary>
+    /// <summary>The status of each partition. Thread-safe.</summary>
     public IReadOnlyList<KafkaPartitionStatus> Status => Array.ConvertAll(_shown, reader => reader.Status);
 
-    /// <summary>Any thread can read it.</summary>
+    /// <summary>A snapshot of the partitions' readers. Thread-safe.</summary>
     public IReadOnlyList<PartitionReader> Readers => _shown;
 
     private bool MayCommit => !context.IsTrial && !health.IsCutOff;
 
-    /// <returns>Where reading begins in each.</returns>
-    /// <exception cref="KafkaException">The group does not tell its offsets.</exception>
+    /// <returns>The offset at which reading starts in each partition.</returns>
+    /// <exception cref="KafkaException">The group's committed offsets cannot be fetched.</exception>
     public List<TopicPartitionOffset> Take(IConsumer<int, int> consumer, List<TopicPartition> partitions)
     {
         var committed = partitions.Count > 0 ? consumer.Committed(partitions, options.SessionTimeout) : [];
@@ -49,8 +50,8 @@ internal sealed class OwnedPartitions(
         return starts;
     }
 
-    /// <summary>Stores all that was read of them. The library then commits it, so the next owner repeats nothing.
-    /// </summary>
+    /// <summary>Flushes the revoked partitions to the spool. librdkafka then commits their offsets, so that the next
+    /// owner reads no duplicates.</summary>
     public void GiveUp(IConsumer<int, int> consumer, IEnumerable<TopicPartition> partitions)
     {
         var readers = partitions.Select(_owned.GetValueOrDefault).OfType<PartitionReader>().ToList();
@@ -84,12 +85,12 @@ internal sealed class OwnedPartitions(
     /// <inheritdoc cref="GiveUp(IConsumer{int, int}, IEnumerable{TopicPartition})"/>
     public void GiveUp(IConsumer<int, int> consumer) => GiveUp(consumer, _owned.Keys);
 
-    /// <summary>Takes the group's answer to a commit.</summary>
+    /// <summary>Handles the group's response to a commit.</summary>
     public void Confirm(CommittedOffsets answer)
     {
         foreach (var one in answer.Offsets)
         {
-            // Other errors come with each rebalance, and the next commit mends them.
+            // Other errors occur at every rebalance, and the next commit resolves them.
             if (one.Error.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
                 health.Fail(one.Error, null);
             if (answer.Error.IsError || one.Error.IsError || one.Offset.IsSpecial) continue;
@@ -103,8 +104,9 @@ internal sealed class OwnedPartitions(
         }
     }
 
-    /// <summary>The reader for the next message. The library gives those of one partition in a row.</summary>
-    /// <returns>Null: the partition was given up.</returns>
+    /// <summary>Returns the reader for a message's partition. The last reader is cached, because a partition's messages
+    /// arrive consecutively.</summary>
+    /// <returns>Null if the partition is no longer assigned.</returns>
     public PartitionReader? Open(string topic, Partition partition)
     {
         if (_open is { } open && open.Partition.Partition == partition && open.Partition.Topic == topic) return open;
@@ -118,7 +120,7 @@ internal sealed class OwnedPartitions(
     }
 
     /// <summary>Waits until the pipeline has accepted all batches, and throws the fault of a send.</summary>
-    /// <returns>False if the timeout came first.</returns>
+    /// <returns>False if the wait timed out.</returns>
     public bool WaitForSends(TimeSpan timeout)
     {
         if (Array.TrueForAll(_shown, reader => reader.Sending.IsCompletedSuccessfully)) return true;
@@ -128,14 +130,14 @@ internal sealed class OwnedPartitions(
         return true;
     }
 
-    /// <summary>Lets go of held lines whose wait is over, and offers what the spool has to the group.</summary>
+    /// <summary>Releases held lines that have timed out, and stores the durable offsets for the next commit.</summary>
     public void Tend(IConsumer<int, int> consumer)
     {
         foreach (var reader in _shown) reader.Release(ending: false);
         Offer(consumer);
     }
 
-    /// <summary>Offers what the spool has to the group.</summary>
+    /// <summary>Stores each partition's durable offset for the next commit.</summary>
     public void Offer(IConsumer<int, int> consumer)
     {
         foreach (var reader in _shown) reader.Offer(consumer, MayCommit);

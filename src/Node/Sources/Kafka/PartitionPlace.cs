@@ -5,30 +5,31 @@ namespace Weir.Node.Sources.Kafka;
 
 /// <summary>What the spool stores beside a partition's offset, to compare that offset with the group's.</summary>
 /// <param name="Committed">The group's offset, as far as it is known.</param>
-/// <param name="TimestampMax">Of the messages read, in milliseconds. While the group has no offset, it tells a
-/// recreated topic from the old one.</param>
+/// <param name="TimestampMax">The newest timestamp of the messages read, in milliseconds. While the group has no
+/// offset, it distinguishes a recreated topic from the old one.</param>
 /// <param name="Obsolete">The group's offset from before the partition's offsets went back.</param>
 /// <seealso href="docs/formats/kafka-positions.md"/>
 internal readonly record struct PartitionPlace(
     long Committed, long TimestampMax = PartitionPlace.None, long Obsolete = PartitionPlace.None)
 {
-    /// <summary>In the place of an offset that is not known.</summary>
+    /// <summary>Marks an unknown offset.</summary>
     public const long None = -1;
 
-    /// <remarks>No topic has a slash in its name.</remarks>
+    /// <remarks>The key is unambiguous, because topic names cannot contain a slash.</remarks>
     public static SourceKey KeyOf(string component, string group, string topic, int partition) =>
         new(component, string.Create(CultureInfo.InvariantCulture, $"{group}/{topic}/{partition}"));
 
-    /// <param name="next">Offset of the first message that is not read.</param>
+    /// <param name="next">The offset of the first unread message.</param>
     public SourcePosition ToPosition(SourceKey key, long next) => new(key, next, Committed == None
         ? string.Create(CultureInfo.InvariantCulture, $"{None} {TimestampMax} {Obsolete}")
         : Committed.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Checks whether the spool has lines of which the group was not told, because the process died first.
-    /// </summary>
-    /// <remarks>A group that is behind what it once had was set back on purpose, or the topic is a new one.</remarks>
+    /// <summary>Checks whether the spool is ahead of the group's offset, because the process died before it could
+    /// commit.</summary>
+    /// <remarks>If the group's offset is lower than it was before, it was reset on purpose, or the topic was
+    /// recreated.</remarks>
     /// <param name="committed">The group's offset.</param>
-    /// <returns>The place to continue with; null if the group's offset counts.</returns>
+    /// <returns>The stored state to resume with, or null if the group's offset applies.</returns>
     public static PartitionPlace? FindAhead(SourcePosition stored, long committed)
     {
         PartitionPlace? parsed = Array.ConvertAll(stored.Context.Split(' '), ParseNumber) switch

@@ -6,10 +6,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>One partition while this member owns it: its way into the pipeline, and how far its lines have come.
-/// </summary>
-/// <remarks>Only the thread of the member uses it. One send at a time runs in the background.</remarks>
-/// <param name="handOver">Cancelled some time after a stop.</param>
+/// <summary>Sends the lines of one assigned partition to the pipeline, and tracks their offsets.</summary>
+/// <remarks>Used only by the member's thread. One send at a time runs in the background.</remarks>
+/// <param name="handOver">Cancelled when the grace period after a stop has ended.</param>
 internal sealed class PartitionReader(
     KafkaContext context, KafkaHealth health, MessageLines lines, TopicPartition partition, SourceKey key,
     CancellationToken handOver) : IDisposable
@@ -21,13 +20,13 @@ internal sealed class PartitionReader(
     private string _member = "";
     private long? _damagedAt;
 
-    // Offsets of the first message that is not read; not handed on; not offered to the group; not committed.
+    // The offsets of the first message that is not yet read, sent, stored for commit, and committed.
     private long _next;
     private long _sent;
     private long _offered;
     private long _committed;
 
-    // See PartitionPlace. The first is the group's offset in the last position that was handed on.
+    // See PartitionPlace. _recorded is the group's offset as stored in the last position that was sent.
     private long _recorded;
     private long _timestampMax = PartitionPlace.None;
     private long _obsolete = PartitionPlace.None;
@@ -38,7 +37,8 @@ internal sealed class PartitionReader(
     private bool _isVerifying;
     private bool _hasSkipped;
 
-    /// <summary>The last end that was reached. Transaction markers put it beyond the last message.</summary>
+    /// <summary>The last partition end that was reached. Transaction markers can put it beyond the last
+    /// message.</summary>
     private long _reached;
     private int _sendingCount;
 
@@ -47,17 +47,17 @@ internal sealed class PartitionReader(
     /// <summary>Completes when the pipeline has accepted the last batch.</summary>
     public Task Sending { get; private set; } = Task.CompletedTask;
 
-    /// <summary>The last offset that the library saw committed. It commits only higher ones by itself.</summary>
+    /// <summary>The last offset that librdkafka saw committed. Its auto-commit only commits higher offsets.</summary>
     public long AutoCommitFloor { get; set; } = PartitionPlace.None;
 
-    /// <summary>Any thread can read it.</summary>
+    /// <summary>The partition's offsets for the admin API. Thread-safe.</summary>
     public KafkaPartitionStatus Status =>
         new(partition.Topic, partition.Partition, Volatile.Read(ref _next), Volatile.Read(ref _committed));
 
     /// <summary>The partition's high watermark, as far as it is known.</summary>
     public long End { get; set; }
 
-    /// <summary>Any thread can read it.</summary>
+    /// <summary>The partition's backlog in messages. Thread-safe.</summary>
     public UnreadData Unread
     {
         get
@@ -129,10 +129,10 @@ internal sealed class PartitionReader(
         _next = message.Offset.Value + 1;
     }
 
-    /// <summary>A batch of a producer cannot be read. It may have been damaged on its way, so it is fetched again. If
-    /// that fails too, its messages are passed over one by one: nothing says where it ends.</summary>
-    /// <param name="first">Offset of its first message.</param>
-    /// <returns>Where reading goes on.</returns>
+    /// <summary>Handles a corrupt producer batch. It is fetched again first, in case it was damaged in transit. If that
+    /// fails too, its messages are skipped one by one, because its end is unknown.</summary>
+    /// <param name="first">The offset of the batch's first message.</param>
+    /// <returns>The offset at which reading continues.</returns>
     public TopicPartitionOffset PassDamage(long first, string cause)
     {
         _next = Math.Max(_next, first);
@@ -149,7 +149,8 @@ internal sealed class PartitionReader(
         return new(partition, _next);
     }
 
-    /// <summary>Starts to hand on what was read, or a position with the group's new offset.</summary>
+    /// <summary>Starts sending the lines that were read, or only a position if the group's offset has
+    /// changed.</summary>
     public void Send()
     {
         if (!Sending.IsCompletedSuccessfully || (_batch is null && _next == _sent && _recorded == _committed)) return;
@@ -163,18 +164,20 @@ internal sealed class PartitionReader(
         Sending = _inlet.SendAsync(batch, _abandon.Token).AsTask();
     }
 
-    /// <summary>Starts to release the held lines whose wait is over, or all.</summary>
+    /// <summary>Starts releasing the held lines that have timed out, or all of them if <paramref name="ending"/> is
+    /// true.</summary>
     public void Release(bool ending)
     {
         if (!Sending.IsCompletedSuccessfully || _batch is not null || !_inlet.HoldsLines) return;
-        // A partition with unread messages is not silent: it waits for its turn.
+        // A partition with unread messages is not idle, so its held lines keep waiting.
         if (ending || Unread.Amount == 0) Sending = _inlet.ReleaseAsync(ending, _abandon.Token).AsTask();
     }
 
-    /// <summary>Lines that the pipeline has not accepted by then are left to the partition's next owner.</summary>
+    /// <summary>Cancels the sends after a delay. Lines that the pipeline has not accepted by then are left to the
+    /// partition's next owner.</summary>
     public void AbandonAfter(TimeSpan delay) => _abandon.CancelAfter(delay);
 
-    /// <summary>Hands on all that was read or is held, and waits until the pipeline has accepted it.</summary>
+    /// <summary>Sends all lines that were read or are held, and waits until the pipeline has accepted them.</summary>
     public void Flush()
     {
         WaitForSend();
@@ -184,11 +187,11 @@ internal sealed class PartitionReader(
         WaitForSend();
     }
 
-    /// <summary>Waits until the spool has all that was handed on.</summary>
+    /// <summary>Waits until all sent lines are in the spool, and returns the stored position.</summary>
     public SourcePosition? Resume() => context.Positions.ResumeAsync(key, handOver).AsTask().GetAwaiter().GetResult();
 
-    /// <summary>Gives the library the offset up to which the spool has the lines. It commits that soon.</summary>
-    /// <param name="mayCommit">False in a trial, and while no broker answers.</param>
+    /// <summary>Gives librdkafka the offset up to which the lines are in the spool, for its next auto-commit.</summary>
+    /// <param name="mayCommit">False in a dry run, and while all brokers are unreachable.</param>
     public void Offer(IConsumer<int, int> consumer, bool mayCommit)
     {
         if (_offered == _sent || _isVerifying || context.Positions.Find(key) is not { } stored
@@ -201,21 +204,21 @@ internal sealed class PartitionReader(
         }
         catch (KafkaException refused) when (refused.Error.Code == ErrorCode.Local_State)
         {
-            // The group has taken the partition away. The position stays in the spool.
+            // The partition was revoked. Its position stays in the spool.
         }
     }
 
-    /// <summary>The group has taken an offset.</summary>
+    /// <summary>Records that the group has confirmed a commit.</summary>
     public void Confirm(long committed)
     {
         AutoCommitFloor = committed;
         if (committed <= _next) _committed = committed;
-        else _obsolete = committed; // it was under way when the offsets went back
+        else _obsolete = committed; // the commit was in flight when the offsets were reset
     }
 
-    /// <summary>Removes the position of a partition that is given up, if the group knows as much. Then an operator can
-    /// set the group's offset to any place.</summary>
-    /// <returns>False: the spool knows more.</returns>
+    /// <summary>Removes the stored position of a revoked partition if it equals the group's offset. An operator can
+    /// then reset the group's offset freely.</summary>
+    /// <returns>False if the stored position differs from the group's offset, and is kept.</returns>
     public bool TryForget()
     {
         if (context.Positions.Find(key) is not { } stored) return true;
@@ -242,8 +245,8 @@ internal sealed class PartitionReader(
         End = _reached = _next = next;
     }
 
-    /// <summary>Verification starts at the oldest message, so the library reports no offset that is out of range.
-    /// </summary>
+    /// <summary>Reports messages that were deleted before they were read. librdkafka cannot report them, because
+    /// verification starts at the oldest message.</summary>
     private void CheckOldest(long offset)
     {
         if (_hasSkipped || offset <= _next) return;

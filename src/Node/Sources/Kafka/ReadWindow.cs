@@ -1,7 +1,7 @@
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>Limits the messages of one turn to what the pipeline accepts in about <paramref name="target"/>. Behind a
-/// slow pipeline, offsets then advance steadily, and a rebalance or a stop waits for little.</summary>
+/// <summary>Limits the messages per loop iteration to what the pipeline accepts in about <paramref name="target"/>.
+/// With a slow pipeline, offsets then advance steadily, and a rebalance or a stop has little to wait for.</summary>
 internal sealed class ReadWindow(TimeSpan target)
 {
     private const int MessagesFirst = 32;
@@ -9,7 +9,7 @@ internal sealed class ReadWindow(TimeSpan target)
 
     public int Messages { get; private set; } = MessagesFirst;
 
-    /// <param name="read">Messages of the last turn.</param>
+    /// <param name="read">The number of messages read in the last iteration.</param>
     /// <param name="blocked">How long the pipeline took to accept them.</param>
     public void Adjust(int read, TimeSpan blocked)
     {

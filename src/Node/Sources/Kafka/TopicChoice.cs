@@ -3,17 +3,17 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>Asks the brokers which topics there are, and chooses those that the options name.</summary>
-/// <remarks>The library could match patterns itself, but not in Go's syntax. An answer also shows that the brokers are
-/// back after a failure.</remarks>
-/// <param name="timeoutMin">A request blocks the member, and a stop. So the timeout grows only for a broker that is
-/// connected and slow.</param>
+/// <summary>Lists the brokers' topics, and selects those that the options name or match.</summary>
+/// <remarks>librdkafka could match patterns itself, but not in Go's syntax. A response also shows that the brokers have
+/// recovered from a failure.</remarks>
+/// <param name="timeoutMin">The initial timeout. A request blocks the member and delays a stop, so the timeout grows
+/// only for a broker that is connected but slow.</param>
 internal sealed class TopicChoice(
     KafkaSourceOptions options, KafkaHealth health, TimeProvider time, TimeSpan timeoutMin)
 {
     private const int TimeoutGrowth = 4;
 
-    /// <summary>As in Alloy.</summary>
+    /// <summary>The interval between topic refreshes, as in Alloy.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
 
     private readonly (string Text, GoRegex? Pattern)[] _wanted =
@@ -26,14 +26,15 @@ internal sealed class TopicChoice(
     private long? _lookedAt;
     private bool _mayChange = true;
 
-    /// <summary>Without patterns, nobody is asked again once all topics are there.</summary>
+    /// <summary>Whether the topics should be listed again. Without patterns, periodic listing stops once all topics
+    /// exist.</summary>
     public bool IsDue => _lookedAt is not { } at || health.DoubtsBrokers || health.IsCutOff
         || (_mayChange && time.GetElapsedTime(at) >= LookInterval);
 
-    /// <summary>A topic is gone.</summary>
+    /// <summary>Forces a new listing, because a topic has disappeared.</summary>
     public void Doubt() => _lookedAt = null;
 
-    /// <returns>The topics to read; null: the same as before, or no broker answers.</returns>
+    /// <returns>The topics to read. Null if they are unchanged, or no broker responds.</returns>
     public List<TopicMetadata>? FindChange(IClient client)
     {
         if (ListTopics(client) is not { } existing) return null;
@@ -53,11 +54,11 @@ internal sealed class TopicChoice(
     private static bool Fits((string Text, GoRegex? Pattern) wanted, string topic) =>
         wanted.Pattern?.IsMatch(topic) ?? wanted.Text == topic;
 
-    /// <returns>Null: no broker answers.</returns>
+    /// <returns>Null if no broker responds.</returns>
     private List<TopicMetadata>? ListTopics(IClient client)
     {
         var timeout = _longerTimeout ?? timeoutMin;
-        // Not kept: it has a thread that wakes ten times a second.
+        // The admin client is not kept, because its thread wakes ten times a second.
         using var admin = new DependentAdminClientBuilder(client.Handle).Build();
         try
         {

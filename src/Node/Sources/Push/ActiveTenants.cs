@@ -1,20 +1,21 @@
 namespace Weir.Node.Sources.Push;
 
-/// <summary>The tenants that push now. Each costs memory behind the source, so their number is bounded.</summary>
-/// <param name="owed">Tenants for which the node still holds something.</param>
+/// <summary>Tracks the tenants that currently push. Each costs memory downstream, so their number is bounded.</summary>
+/// <param name="owed">Returns the tenants for which the node still has undelivered data.</param>
 internal sealed class ActiveTenants(TimeProvider time, Func<IReadOnlySet<string>> owed)
 {
-    /// <summary>A tenant that has pushed nothing for so long makes room, unless something of it still waits.</summary>
+    /// <summary>A tenant that has not pushed for this long can be evicted, unless it still has undelivered
+    /// data.</summary>
     public static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(10);
 
-    /// <summary>Looking for idle ones goes through all.</summary>
+    /// <summary>Minimum time between searches for idle tenants, because each search visits all tenants.</summary>
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _usedAt = new(StringComparer.Ordinal);
     private long? _sweptAt;
 
-    /// <returns>False: it would be one too many.</returns>
+    /// <returns>False if a new tenant would exceed the limit.</returns>
     public bool TryUse(string tenant, int tenantsMax)
     {
         lock (_gate)

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>What one source that takes pushes counts; Alloy's names where there is one.</summary>
+/// <summary>The metrics of one push source. They have Alloy's names where Alloy has the same metric.</summary>
 internal sealed class ApiMetrics
 {
     private static readonly double[] Seconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25];
@@ -59,10 +59,10 @@ internal sealed class ApiMetrics
 
     public Metric Unwanted { get; }
 
-    /// <summary>Counts a push that was not taken.</summary>
+    /// <summary>Counts a rejected push.</summary>
     public void Refused(string reason) => _refused.With(_component, reason).Increment();
 
-    /// <summary>Counts the lines of streams that were refused for their labels.</summary>
+    /// <summary>Counts the lines of streams that were rejected for invalid labels.</summary>
     public void DropForLabels(long lines) => _dropped.With(_component, "invalid_labels").Add(lines);
 
     public void Observe(string route, int status, TimeSpan duration) =>

@@ -7,24 +7,25 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>How a listener for pushes behaves.</summary>
+/// <summary>The settings of an HTTP listener that receives pushes.</summary>
 internal sealed record ListenerSettings
 {
-    /// <summary>Null: the server binds a socket of its own.</summary>
+    /// <summary>The leased socket to accept from. If null, the server binds its own.</summary>
     public ListenSocket? Socket { get; init; }
 
-    /// <summary>As it comes, packed or not; null: whoever reads the body bounds it.</summary>
+    /// <summary>Maximum size of a request body before decompression. If null, the code that reads the body must limit
+    /// it.</summary>
     public long? BodyBytesMax { get; init; }
 
     public int ConnectionsMax { get; init; } = ApiServer.ConnectionsMax;
 
-    /// <summary>Longest time for the head of a request.</summary>
+    /// <summary>Timeout for receiving the request headers.</summary>
     public TimeSpan HeadTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>A connection without a request for this long is closed.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>At a stop, requests have this long to end.</summary>
+    /// <summary>How long requests in flight may take to finish at a stop.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The clock of <see cref="StopTimeout"/>.</summary>
@@ -37,16 +38,16 @@ internal sealed record ListenerSettings
 
     public HttpProtocols Protocols { get; init; } = HttpProtocols.Http1;
 
-    /// <summary>Sets streams and pings of HTTP/2; null: they are the server's own.</summary>
+    /// <summary>Configures HTTP/2 streams and pings. If null, Kestrel's defaults apply.</summary>
     public Action<Http2Limits>? SetHttp2 { get; init; }
 
-    /// <summary>Stands around each connection; null: nothing does.</summary>
+    /// <summary>Optional middleware that wraps each connection.</summary>
     public Func<ConnectionDelegate, ConnectionDelegate>? AroundConnection { get; init; }
 
     /// <summary>Records the failures of senders.</summary>
     public ListenerProgress? Progress { get; init; }
 
-    /// <summary>Receives rejected client certificates.</summary>
+    /// <summary>The log for rejected client certificates.</summary>
     public IProcessLog? Log { get; init; }
 
     public static ListenerSettings Of(IPushListenerOptions options) => new()
@@ -63,14 +64,14 @@ internal sealed record ListenerSettings
     };
 }
 
-/// <summary>The HTTP listener of a source that takes pushes.</summary>
+/// <summary>The HTTP server of a source that receives pushes.</summary>
 internal sealed class ApiServer : IAsyncDisposable
 {
-    /// <summary>Connections at once, unless <c>conn_limit</c> says otherwise.</summary>
+    /// <summary>Maximum number of concurrent connections, unless <c>conn_limit</c> is set.</summary>
     public const int ConnectionsMax = 1024;
 
-    /// <summary>Requests have no longer than this to end, whatever <c>graceful_shutdown_timeout</c> says: the process
-    /// is ending, and what is not answered is pushed again.</summary>
+    /// <summary>The cap on <c>graceful_shutdown_timeout</c>. The process is exiting, and senders retry requests that
+    /// got no response.</summary>
     private static readonly TimeSpan StopTimeoutMax = TimeSpan.FromSeconds(5);
 
     private readonly WebApplication _application;
@@ -87,7 +88,7 @@ internal sealed class ApiServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.AllowAlternateSchemes = true; // HTTP/2 without TLS says http
+            kestrel.AllowAlternateSchemes = true; // HTTP/2 without TLS uses the scheme http
             kestrel.Limits.MaxRequestBodySize = settings.BodyBytesMax;
             kestrel.Limits.MaxConcurrentConnections = settings.ConnectionsMax;
             kestrel.Limits.RequestHeadersTimeout = settings.HeadTimeout;
@@ -114,14 +115,14 @@ internal sealed class ApiServer : IAsyncDisposable
         map(_application);
         var prefix = settings.PathPrefix.Split(['/', '?'], StringSplitOptions.RemoveEmptyEntries)
             .Select(name => RoutePatternFactory.Segment(RoutePatternFactory.LiteralPart(name))).ToList();
-        // Under the prefix /loki, /api/v1/push equals another route, which must win.
+        // With the prefix /loki, /api/v1/push collides with another route, which must take precedence.
         if (prefix.Count > 0) map(_application.MapGroup(RoutePatternFactory.Pattern(prefix)).WithOrder(1));
     }
 
-    /// <summary>Where it listens, with the port that the system chose when 0 was asked for.</summary>
+    /// <summary>The listen address, including the port that the system chose for port 0.</summary>
     public Uri Address => new(_application.Urls.First());
 
-    /// <exception cref="IOException">The address is taken or not of this host.</exception>
+    /// <exception cref="IOException">The address is in use, or does not belong to this host.</exception>
     public Task StartAsync(CancellationToken cancel) => _application.StartAsync(cancel);
 
     public async ValueTask DisposeAsync()

@@ -5,8 +5,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary><c>loki.source.api</c>: takes pushes as Loki does, and answers when the spool has them.</summary>
-/// <param name="owed">Tenants for which the node still holds something; null: none.</param>
+/// <summary><c>loki.source.api</c>: receives pushes as Loki does, and responds once they are in the spool.</summary>
+/// <param name="owed">Returns the tenants for which the node still has undelivered data. Null means that there are
+/// none.</param>
 internal sealed class ApiSource(
     IComponentHost host, ISourcePositions positions, Func<IReadOnlySet<string>>? owed = null)
     : PushSource<ApiSourceOptions>(

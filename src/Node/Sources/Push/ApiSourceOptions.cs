@@ -7,22 +7,22 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>What all listeners for pushes have.</summary>
+/// <summary>The options that all push listeners share.</summary>
 internal interface IPushListenerOptions
 {
-    /// <summary>Largest push, unpacked.</summary>
+    /// <summary>Maximum size of a push after decompression.</summary>
     ByteSize MessageSizeMax { get; }
 
-    /// <summary>At a stop, requests have this long to end.</summary>
+    /// <summary>How long requests in flight may take to finish at a stop.</summary>
     TimeSpan GracefulShutdownTimeout { get; }
 
     ApiHttpOptions Http { get; }
 
-    /// <summary>Whether it asks who pushes.</summary>
+    /// <summary>Whether senders must authenticate.</summary>
     bool AsksWho => Http.AsksWho;
 }
 
-/// <summary>What the listeners for lines have in common.</summary>
+/// <summary>The options that all HTTP listeners for lines share.</summary>
 public abstract record LineListenerOptions
 {
     /// <summary>How long to wait for requests in flight when the component stops, capped at 5 s.</summary>
@@ -75,7 +75,7 @@ public sealed record ApiSourceOptions : LineListenerOptions, IPushListenerOption
 /// <summary><c>http</c> sets up the listener.</summary>
 public sealed record ApiHttpOptions : IListenerOptions
 {
-    /// <summary>Stands for "no timeout": nothing waits for ever.</summary>
+    /// <summary>The timeout that is used for "no timeout", so that nothing waits forever.</summary>
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(1);
 
     /// <summary>Address to listen on. Defaults to all addresses of the host.</summary>
@@ -125,7 +125,7 @@ public sealed record ApiHttpOptions : IListenerOptions
 
     ListenerArguments IListenerOptions.Listener => new("listen_address", "listen_port");
 
-    /// <summary>Whether it asks who pushes.</summary>
+    /// <summary>Whether senders must authenticate, with credentials or a client certificate.</summary>
     public bool AsksWho => Auth is not null || Tls?.ClientAuthType == HttpTlsOptions.VerifiedClients;
 
     private static TimeSpan Bound(TimeSpan timeout) =>

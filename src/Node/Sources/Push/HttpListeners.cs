@@ -19,12 +19,12 @@ internal sealed class HttpListeners(IComponentHost host)
     private readonly List<Task> _draining = [];
     private volatile IReadOnlyDictionary<string, Uri> _addresses = new Dictionary<string, Uri>();
 
-    /// <returns>With the port that the system has chosen. Null while the listener of this name is not running.
-    /// </returns>
+    /// <returns>The listener's address, including the port that the system chose. Null while the listener is not
+    /// running.</returns>
     public Uri? FindAddress(string name = "") => _addresses.GetValueOrDefault(name);
 
     /// <summary>Runs until cancelled, and until all servers have drained.</summary>
-    /// <param name="plan">The listeners for the arguments, by name.</param>
+    /// <param name="plan">Returns the named listeners to run for given arguments.</param>
     public async Task RunAsync<T>(
         RunningArguments<T> arguments, Func<T, Dictionary<string, HttpListenerPlan>> plan, CancellationToken cancel)
         where T : class

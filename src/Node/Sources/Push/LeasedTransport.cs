@@ -25,7 +25,8 @@ internal sealed class LeasedTransport(SocketTransportFactory sockets, ListenSock
         EndPoint endpoint, CancellationToken cancellationToken = default) =>
         new Listener(await sockets.BindAsync(endpoint, cancellationToken), socket);
 
-    /// <param name="inner">Never disposed, because that closes the socket. Its buffers are of the shared pool.</param>
+    /// <param name="inner">Kestrel's own listener. It is never disposed, because that would close the socket. Its
+    /// buffers come from the shared pool.</param>
     private sealed class Listener(IConnectionListener inner, ListenSocket socket) : IConnectionListener
     {
         private readonly CancellationTokenSource _unbound =

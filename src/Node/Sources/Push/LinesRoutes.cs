@@ -3,7 +3,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>What <c>loki.source.api</c> answers.</summary>
+/// <summary>The HTTP routes of <c>loki.source.api</c>.</summary>
 internal sealed class LinesRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ActiveTenants tenants, ApiMetrics metrics,
     PushAccess access, Func<ApiSourceOptions> options)
@@ -48,7 +48,7 @@ internal sealed class LinesRoutes(
 
     private static void ReadJson(PushedLines lines, ReadOnlySpan<byte> json, PushShare share)
     {
-        share.Hold(json.Length * 3L); // the text, the request made of it, and its lines
+        share.Hold(json.Length * 3L); // the JSON, the converted request, and its lines
         lines.Read(PushDecoder.RequestOf(json, out var hasUnknownFields));
         lines.HasUnknownFields = hasUnknownFields;
     }

@@ -17,7 +17,7 @@ internal sealed class PackedLines : IBatch
     private readonly List<LabelSet> _labels = [];
     private byte[] _bytes;
 
-    /// <param name="batch">Without a checkpoint. It is disposed.</param>
+    /// <param name="batch">The batch to pack, which must have no checkpoint. It is disposed.</param>
     public PackedLines(LogBatch batch)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(batch.BytesUsed + batch.Count * HeaderBytesMax);

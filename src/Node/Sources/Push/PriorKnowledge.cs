@@ -7,8 +7,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Lets a listener without TLS take HTTP/2 beside HTTP/1.1, as clients of gRPC speak it unasked.</summary>
-/// <remarks>The server goes by what TLS has agreed on. So a connection that begins as HTTP/2 says that here.</remarks>
+/// <summary>Lets a listener without TLS accept HTTP/2 with prior knowledge, as gRPC clients use it, alongside
+/// HTTP/1.1.</summary>
+/// <remarks>Kestrel selects the protocol by the result of TLS negotiation. For a connection that starts with the HTTP/2
+/// preface, this class fakes that result.</remarks>
 internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {
     private static readonly byte[] Preface = "PRI * HTTP/2.0\r\n"u8.ToArray();
@@ -20,8 +22,8 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
     public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) =>
         Task.FromResult(ClientCertificate);
 
-    /// <param name="next">Speaks either of the two.</param>
-    /// <param name="idleTimeout">A connection that says nothing for this long is closed.</param>
+    /// <param name="next">The handler for both HTTP/1.1 and HTTP/2.</param>
+    /// <param name="idleTimeout">A connection that sends nothing for this long is closed.</param>
     public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, TimeSpan idleTimeout)
     {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested;
@@ -54,7 +56,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
             var begin = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, Preface.Length)).ToArray();
             var isLike = Preface.AsSpan().StartsWith(begin);
             var isKnown = !isLike || begin.Length == Preface.Length || read.IsCompleted;
-            // Nothing is consumed. What counts as looked at comes again only together with more.
+            // Consume nothing. Bytes that are marked as examined are returned again only when more have arrived.
             input.AdvanceTo(read.Buffer.Start, isKnown ? read.Buffer.Start : read.Buffer.End);
             if (isKnown) return isLike && begin.Length == Preface.Length;
         }

@@ -3,15 +3,15 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Who may push to a <c>loki.source.api</c>.</summary>
+/// <summary>Checks the credentials of requests to a push source.</summary>
 internal sealed class PushAccess
 {
     private readonly HttpBasicOptions? _basic;
     private readonly byte[]? _token;
 
-    /// <param name="auth">Null: everybody.</param>
-    /// <exception cref="IOException">The token's file cannot be read, or holds none.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
+    /// <param name="auth">The accepted credentials, or null to allow everyone.</param>
+    /// <exception cref="IOException">The token file is unreadable or empty.</exception>
+    /// <exception cref="UnauthorizedAccessException">Permission to read the token file is denied.</exception>
     public PushAccess(ApiAuthOptions? auth)
     {
         _basic = auth?.Basic;
@@ -24,7 +24,7 @@ internal sealed class PushAccess
         else if (auth is { BearerToken.IsEmpty: false }) _token = RequestCredentials.HashOf(auth.BearerToken.Reveal());
     }
 
-    /// <summary>What is asked for, as a header of the answer says it.</summary>
+    /// <summary>The value of the <c>WWW-Authenticate</c> response header.</summary>
     public string Challenge => _token is null ? "Basic realm=\"weir\"" : "Bearer realm=\"weir\"";
 
     public bool Lets(HttpRequest request)

@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Takes pushes of lines and of samples.</summary>
+/// <summary>Registers <c>loki.source.api</c> and <c>prometheus.receive_http</c>.</summary>
 internal sealed class PushFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

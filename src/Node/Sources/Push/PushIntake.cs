@@ -7,17 +7,17 @@ using Weir.Routing.Pipeline.Process;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Brings pushes to the pipeline, one after the other, and tells when the spool has them.</summary>
-/// <remarks>Each batch has a position, its number; once that is committed, so are its lines, including those
+/// <summary>Feeds pushes to the pipeline one at a time, and reports when each is durable.</summary>
+/// <remarks>Each batch has a sequence number as its position. Once that is committed, so are its lines, including those
 /// that stages still hold.</remarks>
-/// <param name="open">Opens the way to what follows.</param>
-/// <param name="hasOwnTimes">What is pushed has the sender's times: the same bytes are the same records, also after a
-/// kill.</param>
+/// <param name="open">Opens the inlet to the downstream components.</param>
+/// <param name="hasOwnTimes">Whether the data has the sender's timestamps, so that equal bytes are duplicates, even
+/// after a crash.</param>
 [SuppressMessage("Design", "CA1001", Justification = "Each run disposes the held lines when it ends.")]
 internal sealed class PushIntake(
     IComponentHost host, ISourcePositions positions, Func<IPushTarget> open, bool hasOwnTimes = false)
 {
-    /// <summary>Pushes that wait for the pipeline; further ones are put off.</summary>
+    /// <summary>Maximum number of queued pushes. Senders of further pushes are told to retry.</summary>
     private const int PushesMax = 1024;
 
     private const string PositionKey = "pushes";
@@ -34,18 +34,18 @@ internal sealed class PushIntake(
     private readonly LinkedList<ReceivedPush> _queued = new();
     private readonly Queue<ReceivedPush> _unconfirmed = new();
     private readonly PutOffPushes _putOff = new(host.Time);
-    private volatile UnansweredPushes _unanswered = new(null, host.Time); // of the process before
+    private volatile UnansweredPushes _unanswered = new(null, host.Time); // left over from the previous process
     private readonly Signal _coming = new();
     private readonly Signal _handedOver = new();
     private readonly Signal _committed = new();
     private long _sequence;
     private long _sent;
-    private bool _isNoted; // the last position names pushes without an answer
+    private bool _isNoted; // the last position lists unanswered pushes
     private volatile int _sending; // entries of the push that the pipeline has not accepted yet
 
     public ListenerProgress Progress { get; init; } = new(host.Time);
 
-    /// <returns>False, and nothing is taken: too many wait.</returns>
+    /// <returns>False if the queue is full. The caller then still owns the push.</returns>
     public bool TryPost(ReceivedPush push)
     {
         lock (_gate)
@@ -63,19 +63,19 @@ internal sealed class PushIntake(
     public PushDigest DigestOf(string tenant, string route, string contentType, ReadOnlySpan<byte> body) =>
         PushDigest.Of(_unanswered.Key, tenant, route, contentType, body);
 
-    /// <summary>Takes up a push of the same bytes whose sender was put off, or got no answer before the node was
-    /// killed.</summary>
-    /// <returns>Null: there is none.</returns>
+    /// <summary>Finds the earlier attempt of a retried push: one whose sender was told to retry, or got no response
+    /// before a crash.</summary>
+    /// <returns>Null if the push is not a retry.</returns>
     public ReceivedPush? Join(PushDigest digest)
     {
         if (_unanswered.Take(digest)) return ReceivedPush.Stored(digest);
         lock (_gate) return _putOff.Take(digest);
     }
 
-    /// <summary>Its sender waits no longer, and will push it again: it is withdrawn, or kept for the repetition where
-    /// the pipeline has lines of it.</summary>
-    /// <param name="isGone">The sender gets no answer.</param>
-    /// <returns>True: it has become durable meanwhile.</returns>
+    /// <summary>Called when a request stops waiting. A queued push is withdrawn. A push that has entered the pipeline
+    /// is remembered for the sender's retry.</summary>
+    /// <param name="isGone">Whether the sender has disconnected, and so gets no response.</param>
+    /// <returns>True if the push has become durable meanwhile.</returns>
     public bool Leave(ReceivedPush push, bool isGone)
     {
         lock (_gate)
@@ -96,8 +96,9 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <summary>Runs until cancelled, together with what posts here.</summary>
-    /// <param name="serve">Listens for pushes. It ends first: requests in hand still get their answer.</param>
+    /// <summary>Runs the intake and its listener until cancelled.</summary>
+    /// <param name="serve">Runs the listener. It is stopped first, so that requests in flight still get their
+    /// response.</param>
     public async Task RunAsync(Func<CancellationToken, Task> serve, CancellationToken cancel)
     {
         using var stop = new CancellationTokenSource();
@@ -177,7 +178,7 @@ internal sealed class PushIntake(
     {
         for (long? releasedAt = null; ;)
         {
-            // Also between pushes, which may never reach the stage that holds lines.
+            // Release held lines between pushes too, because the pushes may never reach the stage that holds them.
             var isHolding = _held.IsActive;
             if (isHolding && (releasedAt is not { } at || host.Time.GetElapsedTime(at) >= ReleaseInterval))
             {
@@ -195,7 +196,8 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <summary>No later start continues its lines: the node is leaving, or a reload has removed it.</summary>
+    /// <summary>Whether no later start will resume the held lines, because the node is leaving or a reload has removed
+    /// the source.</summary>
     private bool IsLeaving =>
         host.Events.IsLeaving || host.ListConfigured()?.All(component => component.Id != host.Id) == true;
 
@@ -235,14 +237,15 @@ internal sealed class PushIntake(
         return _held.EndStep();
     }
 
-    /// <summary>Stores a position that has no batch and names no push.</summary>
+    /// <summary>Stores a position without a batch and without a list of pushes.</summary>
     private async ValueTask NoteAsync(CancellationToken cancel)
     {
         (await BeginAsync(null, cancel)).Release();
         _held.EndStep();
     }
 
-    /// <summary>Once all have their answer, whoever pushes the same bytes again means another push.</summary>
+    /// <summary>Clears the stored list of pushes once all are answered. After that, equal bytes are a new
+    /// push.</summary>
     private async ValueTask ForgetAnsweredAsync(CancellationToken cancel)
     {
         lock (_gate)
@@ -251,8 +254,8 @@ internal sealed class PushIntake(
         _isNoted = false;
     }
 
-    /// <summary>At a stop all others have had their answer: whoever pushes the same bytes after the next start means
-    /// another push.</summary>
+    /// <summary>At a stop, stores only the pushes whose senders were told to retry. All others were answered, so after
+    /// the next start equal bytes are a new push.</summary>
     private void NotePutOff()
     {
         lock (_gate)
@@ -265,12 +268,12 @@ internal sealed class PushIntake(
             }
             catch (PositionLostException)
             {
-                // Lines were given up behind the pipeline: the position before them stays.
+                // Lines were abandoned downstream, so the earlier position must stay.
             }
         }
     }
 
-    /// <summary>Names the pushes whose senders wait for an answer when a push is stored.</summary>
+    /// <summary>Builds a position's context, which lists the pushes that are still unanswered.</summary>
     private string ContextOf(ReceivedPush? push)
     {
         if (push is null || !hasOwnTimes) return "";
@@ -279,7 +282,7 @@ internal sealed class PushIntake(
             return _unanswered.Write(_sequence, _unconfirmed.Select(one => one.Digest).Append(push.Digest));
     }
 
-    /// <returns>The next push, which cannot be withdrawn from here on; null where none waits.</returns>
+    /// <returns>The next push, which can no longer be withdrawn. Null if the queue is empty.</returns>
     private ReceivedPush? Take()
     {
         lock (_gate)
@@ -306,7 +309,7 @@ internal sealed class PushIntake(
                 checkpoint.IsAwaited = true;
                 await inlet.SendAsync(batch, _sequence, cancel);
                 (_sent, _sending) = (_sent + count, _sending - count);
-                // Completion first: a builder marks a checkpoint as sent before it releases it.
+                // Check IsComplete before IsSent, because a builder marks a checkpoint as sent before releasing it.
                 isStored |= await EndStepAsync(inlet, cancel) || !checkpoint.IsComplete || checkpoint.IsSent;
             }
 
@@ -316,7 +319,7 @@ internal sealed class PushIntake(
             lock (_gate)
             {
                 if (isStored) _unconfirmed.Enqueue(push);
-                else Finish(push, PushState.Durable); // all of it was dropped: nothing has to be stored
+                else Finish(push, PushState.Durable); // all data was dropped, so nothing needs storing
             }
 
             _handedOver.Set();
@@ -332,7 +335,7 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <param name="push">Whose last batch it is for; null: it is for another one, or none.</param>
+    /// <param name="push">The push, if the checkpoint is for its last batch, and otherwise null.</param>
     private async ValueTask<Checkpoint> BeginAsync(ReceivedPush? push, CancellationToken cancel)
     {
         while (true)
@@ -344,7 +347,7 @@ internal sealed class PushIntake(
             }
             catch (PositionLostException)
             {
-                // Lines of pushes before were given up behind the pipeline: their senders push them again.
+                // Lines of earlier pushes were abandoned downstream. Their senders must retry.
                 _held.Resume(await positions.ResumeAsync(_key, cancel));
                 GiveUp();
             }
@@ -360,7 +363,7 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <returns>Whether none is left.</returns>
+    /// <returns>True if no unconfirmed push is left.</returns>
     private bool Confirm(long durable)
     {
         lock (_gate)
@@ -380,7 +383,7 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Abandons a push, and frees its memory. The caller must hold <c>_gate</c>.</summary>
     private void End(ReceivedPush push)
     {
         push.DisposeRest();
@@ -388,7 +391,7 @@ internal sealed class PushIntake(
         Finish(push, PushState.Lost);
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Sets a push's final state, and completes its outcome. The caller must hold <c>_gate</c>.</summary>
     private void Finish(ReceivedPush push, PushState state)
     {
         push.State = state;

@@ -7,9 +7,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>What a push brings.</summary>
-/// <param name="BytesHeld">Memory that the batches take.</param>
-/// <param name="Unwanted">Entries that a rule drops.</param>
+/// <summary>The parsed content of a push.</summary>
+/// <param name="BytesHeld">The memory that the batches use.</param>
+/// <param name="Unwanted">The number of entries that relabeling rules dropped.</param>
 internal readonly record struct PushedBatches(
     IReadOnlyList<IBatch> Batches, int Count, long BytesHeld, int Unwanted = 0, RefusedStreams? Refused = null)
 {
@@ -17,15 +17,15 @@ internal readonly record struct PushedBatches(
     public bool HasUnknownFields { get; init; }
 }
 
-/// <summary>What a source that takes pushes answers, whatever is pushed.</summary>
-/// <remarks>204 when the spool has the lines; 503 or 429 when it could not take them, so that the sender pushes them
-/// again. That repetition takes up what the pipeline already has.</remarks>
-/// <param name="format">The format of a push, for messages.</param>
+/// <summary>The request handling that all push sources share, regardless of format.</summary>
+/// <remarks>Responds with 204 once the data is in the spool. Otherwise it responds with 503 or 429, so that the sender
+/// retries. A retry joins the first attempt if that is still in the pipeline.</remarks>
+/// <param name="format">The name of the expected format, for error messages.</param>
 internal abstract class PushRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<IPushListenerOptions> options, string format)
 {
-    /// <summary>Longest wait for the spool: Loki's clients give up after ten seconds, without a reason to
+    /// <summary>Longest wait for the spool. Loki's clients time out after ten seconds, and then have no reason to
     /// show.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(8);
 
@@ -35,31 +35,31 @@ internal abstract class PushRoutes(
 
     public abstract void Map(IEndpointRouteBuilder routes);
 
-    /// <summary>Makes batches of a body: all of it, or nothing where it is malformed.</summary>
-    /// <param name="form">What the route takes, with all of the request besides its body that lines are made
-    /// of.</param>
-    /// <param name="share">Holds what is needed, before it is taken.</param>
-    /// <exception cref="PushException">It is malformed.</exception>
+    /// <summary>Parses a request body into batches. A malformed body is rejected as a whole.</summary>
+    /// <param name="form">The route's format, plus any request data outside the body that affects the lines.</param>
+    /// <param name="share">The request's share of the memory budget. Memory is reserved in it before it is
+    /// allocated.</param>
+    /// <exception cref="PushException">The body is malformed.</exception>
     /// <exception cref="PushesBusyException">Other pushes hold too much memory.</exception>
     protected abstract PushedBatches Read(
         HttpRequest request, string tenant, string form, ReadOnlySpan<byte> body, PushShare share);
 
-    /// <summary>Whether a tenant may push; "" stands for none.</summary>
-    /// <param name="refusal">Why not.</param>
+    /// <summary>Whether a tenant may push. The tenant is "" if the request has none.</summary>
+    /// <param name="refusal">The reason, if the tenant is rejected.</param>
     protected virtual bool Admits(string tenant, out string refusal)
     {
         refusal = "";
         return true;
     }
 
-    /// <summary>What a sender needs who may not push.</summary>
+    /// <summary>Describes the required credentials, for the response to an unauthorized sender.</summary>
     protected virtual string Credentials => "the credentials set in its http.auth block";
 
     /// <summary>Whether this sender may push.</summary>
     protected virtual bool Lets(HttpRequest request) => access.Lets(request);
 
-    /// <param name="status">204 where the push was taken.</param>
-    /// <param name="text">Why it was not.</param>
+    /// <param name="status">The HTTP status, which is 204 if the push was accepted.</param>
+    /// <param name="text">The error message, or "" on success.</param>
     protected virtual Task ReplyAsync(HttpContext context, int status, string text)
     {
         if (text.Length > 0) return AdminServer.TextAsync(context, status, text);
@@ -95,7 +95,7 @@ internal abstract class PushRoutes(
         }
     }
 
-    /// <exception cref="PushException">It is malformed.</exception>
+    /// <exception cref="PushException">The request is malformed.</exception>
     /// <exception cref="PushesBusyException">Other pushes hold too much memory.</exception>
     private async Task TakeAsync(HttpContext context, string form)
     {
@@ -139,7 +139,7 @@ internal abstract class PushRoutes(
             "too many pushes are waiting for the pipeline");
     }
 
-    /// <summary>The push, or the one that it repeats.</summary>
+    /// <summary>Reads and parses a push. For a retry, returns the earlier attempt instead.</summary>
     private async Task<ReceivedPush> ReadAsync(HttpContext context, string tenant, string form, PushShare share)
     {
         var current = options();
@@ -206,13 +206,14 @@ internal abstract class PushRoutes(
         return ReplyAsync(context, status, text);
     }
 
-    /// <summary>Unpacks a Snappy block, for as long as it is read.</summary>
+    /// <summary>Decompresses a Snappy block into a pooled buffer, which is valid only during
+    /// <paramref name="read"/>.</summary>
     protected void Unpack(ReadOnlySpan<byte> body, PushShare share, Action<ReadOnlySpan<byte>> read)
     {
         var bytesMax = options().MessageSizeMax.Bytes;
         var length = PushDecoder.UnpackedLength(body);
         if (length > bytesMax) throw new PushException($"the push is larger than {bytesMax} bytes");
-        share.Hold(body.Length + length * 2L); // the body, the request in it, and what it holds
+        share.Hold(body.Length + length * 2L); // the body, the decompressed request, and its batches
         var request = ArrayPool<byte>.Shared.Rent(length);
         try
         {

@@ -7,13 +7,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>What the admin endpoint shows of a source that takes pushes.</summary>
-/// <param name="Address">Where it listens, with its port; null: it does not.</param>
+/// <summary>A push source's status in the admin API.</summary>
+/// <param name="Address">The address and port that the source listens on, or null if it is not listening.</param>
 public sealed record ApiStatus(Uri? Address);
 
-/// <summary>Listens for pushes, and answers when the spool has them.</summary>
-/// <remarks>Arguments that are not the listener's leave it alone.</remarks>
-/// <param name="what">What everybody who reaches it may push.</param>
+/// <summary>Listens for pushes, and responds once they are in the spool.</summary>
+/// <remarks>A reload restarts the listener only if the listener's own arguments changed.</remarks>
+/// <param name="what">Describes the pushed data, for the warning about an unauthenticated listener.</param>
 internal abstract class PushSource<TOptions>(
     IComponentHost host, ISourcePositions positions, ApiMetrics metrics, string what)
     : Component<TOptions>(host), IProgressSource
@@ -28,10 +28,10 @@ internal abstract class PushSource<TOptions>(
 
     protected ApiMetrics Metrics => metrics;
 
-    /// <summary>Bounds all pushes together.</summary>
+    /// <summary>The memory budget that all of this source's pushes share.</summary>
     protected PushBudget Budget { get; } = new(host);
 
-    /// <summary>Those in force.</summary>
+    /// <summary>The current arguments.</summary>
     protected TOptions Arguments => _arguments.Current!;
 
     public SourceProgress ReadProgress() => _progress.Read();

@@ -9,8 +9,8 @@ internal interface IPushTarget : IDisposable
     /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
     int GetLinesMax() => int.MaxValue;
 
-    /// <summary>Hands the batch over, whatever happens.</summary>
-    /// <param name="sequence">Its number, which is its position.</param>
+    /// <summary>Sends a batch. Takes ownership of it, even on failure.</summary>
+    /// <param name="sequence">The batch's sequence number, which is also its position.</param>
     ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel);
 
     ValueTask ReleaseAsync(bool ending, CancellationToken cancel);

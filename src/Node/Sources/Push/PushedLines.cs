@@ -6,9 +6,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Makes batches of one request: nothing where it is malformed, else of all streams whose labels can be
-/// parsed.</summary>
-/// <param name="tenant">"" where the request names none.</param>
+/// <summary>Parses one request into batches. A malformed request is rejected as a whole, but a stream with invalid
+/// labels is rejected on its own.</summary>
+/// <param name="tenant">The tenant, or "" if the request has none.</param>
 internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options, string tenant)
 {
     /// <summary>A <c>PushRequest</c> has <c>streams</c> and <c>format</c>.</summary>
@@ -23,7 +23,7 @@ internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options,
     public bool HasUnknownFields { get; set; }
 
     /// <param name="request">A <c>PushRequest</c>.</param>
-    /// <exception cref="PushException">It is malformed: the message says how. Nothing of it is kept.</exception>
+    /// <exception cref="PushException">The request is malformed. None of its lines are kept.</exception>
     public void Read(ReadOnlySpan<byte> request)
     {
         LabelSet? labels = null;
@@ -54,7 +54,7 @@ internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options,
         }
     }
 
-    /// <param name="text">A line each, without labels of their own.</param>
+    /// <param name="text">Newline-separated lines, which get only the configured labels.</param>
     public void ReadRaw(ReadOnlySpan<byte> text)
     {
         var labels = _lines.LabelsOf(options.Labels);
@@ -74,7 +74,7 @@ internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options,
         while (metadata.Read()) _lines.AddMetadata(metadata.Name, metadata.Value);
     }
 
-    /// <returns>Null: the stream is refused, or a rule drops it.</returns>
+    /// <returns>Null if the stream is rejected, or a relabeling rule drops it.</returns>
     private LabelSet? LabelsOf(ReadOnlySpan<byte> text)
     {
         var parsed = new List<Label>();

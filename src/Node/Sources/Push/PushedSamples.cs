@@ -5,7 +5,7 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Makes batches of one request of remote write: all of it, or nothing where it is malformed.</summary>
+/// <summary>Parses one remote write request into batches. A malformed request is rejected as a whole.</summary>
 internal sealed class PushedSamples(PushedSeries known)
 {
     private const int BatchSamplesMax = 8192;
@@ -13,7 +13,7 @@ internal sealed class PushedSamples(PushedSeries known)
     private const int ExemplarsField = 3;
     private const int HistogramsField = 4;
 
-    /// <summary>Of a <c>WriteRequest</c>. The fields of version 2 have higher numbers.</summary>
+    /// <summary>The last field number of a <c>WriteRequest</c>. The fields of version 2 have higher numbers.</summary>
     private const int MetadataField = 3;
 
     private readonly List<SampleBatch> _batches = [];
@@ -33,11 +33,11 @@ internal sealed class PushedSamples(PushedSeries known)
     public bool HasUnknownFields { get; private set; }
 
     /// <param name="request">A <c>WriteRequest</c>.</param>
-    /// <exception cref="PushException">It is malformed: the message says how. Nothing of it is kept.</exception>
+    /// <exception cref="PushException">The request is malformed. None of its samples are kept.</exception>
     public void Read(ReadOnlySpan<byte> request)
     {
-        LabelSet series = null!; // a request begins with one
-        var isFirst = true; // of its series
+        LabelSet series = null!; // a request starts with a series
+        var isFirst = true; // the current series has no sample yet
         var reader = new WriteRequestReader(request);
         while (true)
         {

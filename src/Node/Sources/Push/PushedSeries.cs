@@ -4,8 +4,8 @@ using Weir.Protocol.Prometheus;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>The label sets of series that were pushed lately: senders repeat them with every push. Any
-/// thread.</summary>
+/// <summary>Caches the label sets of recently pushed series, because senders repeat them in every push.
+/// Thread-safe.</summary>
 internal sealed class PushedSeries(LabelSets sets)
 {
     private const int SeriesMax = 100_000;
@@ -14,10 +14,10 @@ internal sealed class PushedSeries(LabelSets sets)
     private readonly Lock _gate = new();
     private readonly ByteCache<LabelSet> _known = new(SeriesMax, KeyBytesMax);
 
-    // Thousands of series have the same job, instance and names of labels: each text is there once.
+    // Interns strings, because thousands of series share the same job, instance and label names.
     private readonly ByteCache<string> _texts = new(SeriesMax, KeyBytesMax);
 
-    /// <param name="labels">As <see cref="WriteRequestReader.Labels"/> has them.</param>
+    /// <param name="labels">The encoded labels from <see cref="WriteRequestReader.Labels"/>.</param>
     public LabelSet Of(ReadOnlySpan<byte> labels)
     {
         lock (_gate)

@@ -1,19 +1,19 @@
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Pushes that the pipeline has although their senders were told to push again: the next push of the same
-/// bytes is that repetition, and takes the place of the sender.</summary>
-/// <remarks>Each is taken up once, so every push that is answered with success has lines of its own.</remarks>
+/// <summary>Pushes that entered the pipeline although their senders were told to retry. The next push with the same
+/// bytes counts as that retry, and waits for the first attempt instead.</summary>
+/// <remarks>Each entry is matched only once, so every successful response stands for separately stored lines.</remarks>
 internal sealed class PutOffPushes(TimeProvider time)
 {
-    /// <summary>Pushes remembered at the most; the oldest is forgotten first.</summary>
+    /// <summary>Maximum number of remembered pushes. The oldest is evicted first.</summary>
     public const int CountMax = 1024;
 
-    /// <summary>A sender that has not come back for so long has given up.</summary>
+    /// <summary>A sender that has not retried within this time is assumed to have given up.</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromMinutes(10);
 
     private readonly LinkedList<ReceivedPush> _pushes = new(); // oldest first
 
-    /// <summary>In the order in which they were put off.</summary>
+    /// <summary>The digests of the remembered pushes, oldest first.</summary>
     public IEnumerable<PushDigest> Digests => _pushes.Select(push => push.Digest);
 
     public void Add(ReceivedPush push)
@@ -24,7 +24,7 @@ internal sealed class PutOffPushes(TimeProvider time)
             _pushes.RemoveFirst();
     }
 
-    /// <returns>Null: no sender of these bytes was put off.</returns>
+    /// <returns>Null if no push with this digest awaits a retry.</returns>
     public ReceivedPush? Take(PushDigest digest)
     {
         for (var node = _pushes.First; node is not null; node = node.Next)

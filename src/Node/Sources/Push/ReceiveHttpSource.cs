@@ -3,8 +3,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary><c>prometheus.receive_http</c>: takes samples by remote write, and answers when the spool has
-/// them.</summary>
+/// <summary><c>prometheus.receive_http</c>: receives samples by remote write, and responds once they are in the
+/// spool.</summary>
 internal sealed class ReceiveHttpSource(IComponentHost host, ISourcePositions positions)
     : PushSource<ReceiveHttpOptions>(
         host, positions, ApiMetrics.OfSamples(host.Events.Metrics, host.Id), "samples")

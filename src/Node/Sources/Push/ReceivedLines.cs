@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Push;
 
 /// <summary>The lines of one request, in batches.</summary>
-/// <param name="tenant">"" where the request names none.</param>
+/// <param name="tenant">The tenant, or "" if the request has none.</param>
 internal sealed class ReceivedLines(IComponentHost host, string tenant)
 {
     private const int BatchLinesMax = 4096;
@@ -16,7 +16,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     private const string JobLabel = "job";
     private const string TenantLabel = "__tenant_id__";
 
-    // A replacement takes three bytes, and may stand for a single one.
+    // U+FFFD takes three bytes, and may replace a single byte.
     private const int CleanGrowthMax = 3;
 
     private readonly List<IBatch> _batches = [];
@@ -24,17 +24,18 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     private long _now = UnixNanoseconds.Of(host.Time.GetUtcNow());
     private int _count;
 
-    /// <summary>Entries that a rule drops.</summary>
+    /// <summary>The number of entries that relabeling rules dropped.</summary>
     public int Unwanted { get; set; }
 
-    /// <summary>What there is so far.</summary>
+    /// <summary>The batches and counts so far.</summary>
     public PushedBatches Batches => new(_batches, _count, _batches.Sum(batch => (long)batch.BytesHeld), Unwanted);
 
-    /// <summary>The time of arrival. Equal lines of equal times are one for Loki, so each line gets a nanosecond of its
-    /// own.</summary>
+    /// <summary>Returns the arrival time, plus a nanosecond for each call, because Loki deduplicates equal lines with
+    /// equal timestamps.</summary>
     public long NextTime() => _now++;
 
-    /// <summary>Hidden labels go, the tenant comes; where no label is left, the component's id is the job.</summary>
+    /// <summary>Removes hidden and empty labels, and adds the tenant. If no label is left, sets <c>job</c> to the
+    /// component's id.</summary>
     public LabelSet LabelsOf(IEnumerable<KeyValuePair<string, string>> labels)
     {
         var shown = labels.Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)
@@ -74,7 +75,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
         entry.MetadataLength += written;
     }
 
-    /// <summary>Lets go of all lines.</summary>
+    /// <summary>Disposes all batches.</summary>
     public void Discard()
     {
         foreach (var batch in _batches) batch.Dispose();
@@ -82,7 +83,8 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
         _last = null;
     }
 
-    /// <summary>Many pushes are small, and many wait: the first batch begins small and grows.</summary>
+    /// <summary>Starts a new batch. The first one starts small, because many pushes are small, and many may be
+    /// queued.</summary>
     private LogBatch StartBatch(int bytes)
     {
         if (_last is not null && PackedLines.IsWorthPacking(_last)) _batches[^1] = new PackedLines(_last);

@@ -6,14 +6,14 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Tells a push from others: the same bytes of the same tenant on the same route.</summary>
+/// <summary>Identifies a push by its body, tenant, route and content type.</summary>
 internal readonly record struct PushDigest(UInt128 Value)
 {
     public const int KeyBytes = 16;
 
     private const int TagBytes = 16;
 
-    /// <param name="key">Random: who does not know it cannot make a push that passes for another one.</param>
+    /// <param name="key">A secret random key, so that a sender cannot forge a collision with another push.</param>
     public static PushDigest Of(
         ReadOnlySpan<byte> key, string tenant, string route, string contentType, ReadOnlySpan<byte> body)
     {
@@ -31,21 +31,21 @@ internal readonly record struct PushDigest(UInt128 Value)
 
 internal enum PushState : byte
 {
-    /// <summary>Nothing of it was handed over: it can be withdrawn.</summary>
+    /// <summary>Nothing has entered the pipeline yet, so the push can be withdrawn.</summary>
     Queued,
 
-    /// <summary>The pipeline has lines of it.</summary>
+    /// <summary>At least part of the push has entered the pipeline.</summary>
     HandedOver,
 
     Durable,
 
-    /// <summary>Given up: its sender has to push it again.</summary>
+    /// <summary>The push was abandoned, and its sender has to retry.</summary>
     Lost,
 }
 
-/// <summary>The streams of a push whose labels cannot be parsed. Their sender is told when the others are
+/// <summary>The streams of a push whose labels cannot be parsed. The sender gets the error once the other streams are
 /// durable.</summary>
-/// <param name="reason">That of the first.</param>
+/// <param name="reason">The error message for the first such stream.</param>
 internal sealed class RefusedStreams(string reason)
 {
     public string Reason => reason;
@@ -54,17 +54,17 @@ internal sealed class RefusedStreams(string reason)
 }
 
 /// <summary>One push on its way to the spool.</summary>
-/// <param name="share">Held until the pipeline has its lines.</param>
-/// <param name="lines">Entries or samples that it brings.</param>
-/// <param name="unwanted">Entries that a rule drops.</param>
+/// <param name="share">The push's share of the memory budget, held until the pipeline has accepted its lines.</param>
+/// <param name="lines">The number of entries or samples in the push.</param>
+/// <param name="unwanted">The number of entries that relabeling rules dropped.</param>
 internal sealed class ReceivedPush(
     PushDigest digest, IReadOnlyList<IBatch> batches, PushShare share, int lines, int unwanted)
 {
     private readonly TaskCompletionSource<bool> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _taken;
-    private LogBatch? _rest; // of a batch that is taken in parts
+    private LogBatch? _rest; // the rest of a batch that is sent in parts
 
-    /// <summary>One that the spool has since before the node started.</summary>
+    /// <summary>Creates a completed push, for the retry of one that was stored before the node started.</summary>
     public static ReceivedPush Stored(PushDigest digest)
     {
         var push = new ReceivedPush(digest, [], PushShare.None, 0, 0) { State = PushState.Durable };
@@ -82,25 +82,25 @@ internal sealed class ReceivedPush(
 
     public int Unwanted => unwanted;
 
-    /// <summary>Null: all streams are taken.</summary>
+    /// <summary>The rejected streams, or null if all were accepted.</summary>
     public RefusedStreams? Refused { get; init; }
 
-    /// <summary>Under the intake's gate.</summary>
+    /// <summary>The push's state. Accessed only under the lock of <see cref="PushIntake"/>.</summary>
     public PushState State { get; set; }
 
     /// <summary>The position after its last batch.</summary>
     public long Sequence { get; set; }
 
-    /// <summary>When the pipeline got its first lines, as a time stamp of the clock.</summary>
+    /// <summary>When the push entered the pipeline, as a <see cref="TimeProvider"/> timestamp.</summary>
     public long HandedOverAt { get; set; }
 
-    /// <summary>Not all of it has been taken.</summary>
+    /// <summary>Whether <see cref="TakeBatch"/> has more to return.</summary>
     public bool HasRest => _rest is not null || _taken < batches.Count;
 
-    /// <summary>When its sender was put off, as a time stamp of the clock.</summary>
+    /// <summary>When the sender was told to retry, as a <see cref="TimeProvider"/> timestamp.</summary>
     public long PutOffAt { get; set; }
 
-    /// <summary>True once it is durable, false where it was given up.</summary>
+    /// <summary>Completes with true once the push is durable, or with false if it was abandoned.</summary>
     public Task<bool> Outcome => _outcome.Task;
 
     public void Complete() => _outcome.TrySetResult(State == PushState.Durable);

@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>What <c>prometheus.receive_http</c> answers.</summary>
+/// <summary>The HTTP route of <c>prometheus.receive_http</c>.</summary>
 internal sealed class SamplesRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<ReceiveHttpOptions> options, PushedSeries series)
@@ -47,7 +47,7 @@ internal sealed class SamplesRoutes(
                 $"{message} is not among accepted_remote_write_protobuf_messages");
         }
 
-        // Senders take the numbers for what was stored.
+        // Senders treat these counts as stored, so remove them from error responses.
         context.Response.OnStarting(() =>
         {
             if (context.Response.StatusCode == StatusCodes.Status204NoContent) return Task.CompletedTask;

@@ -5,17 +5,17 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Pushes that the spool had when the node was killed, while their senders still waited for the answer: they
-/// push them again.</summary>
-/// <remarks>Kept with the position of the last push. Any thread.</remarks>
+/// <summary>Pushes that were already in the spool at a crash, but not yet answered. Their senders will retry
+/// them.</summary>
+/// <remarks>They are stored in the position of the last push. Thread-safe.</remarks>
 internal sealed class UnansweredPushes
 {
-    /// <summary>Senders that may wait at once; of more, the first are forgotten.</summary>
+    /// <summary>Maximum number of stored digests. Only the newest are kept.</summary>
     private const int CountMax = 256;
 
     private const int DigestBytes = 16;
 
-    /// <summary>A sender that has not come back for so long has given up.</summary>
+    /// <summary>A sender that has not retried within this time is assumed to have given up.</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
@@ -23,11 +23,11 @@ internal sealed class UnansweredPushes
     private readonly TimeProvider _time;
     private readonly long _since;
 
-    /// <param name="last">The last position of the process before; null: there was none.</param>
+    /// <param name="last">The last position of the previous process, or null if there is none.</param>
     public UnansweredPushes(SourcePosition? last, TimeProvider time)
     {
         (_time, _since) = (time, time.GetTimestamp());
-        // A position before that of its push: a stage held lines of it, which are gone.
+        // If the offset is before that of its push, a stage was holding lines of the push, and they are lost.
         if (last?.Context.Split(' ') is not [var number, var digestsText] || number != TextOf(last.Offset)) return;
         var bytes = new byte[digestsText.Length];
         if (!Convert.TryFromBase64String(digestsText, bytes, out var length) || length < PushDigest.KeyBytes) return;
@@ -35,16 +35,16 @@ internal sealed class UnansweredPushes
         var digests = bytes[PushDigest.KeyBytes..length].Chunk(DigestBytes)
             .Where(digest => digest.Length == DigestBytes)
             .Select(digest => new PushDigest(BinaryPrimitives.ReadUInt128LittleEndian(digest)));
-        // Whoever pushes the same bytes several times at once means several pushes: these are stored again.
+        // Concurrent pushes with equal bytes are distinct pushes, so their retries are stored again.
         foreach (var same in digests.GroupBy(digest => digest))
             if (same.Count() == 1) _digests.Add(same.Key);
     }
 
-    /// <summary>For the digests of pushes: that of the process before, while one of its senders may come
-    /// back.</summary>
+    /// <summary>The key for push digests. It is inherited from the previous process if that left unanswered
+    /// pushes.</summary>
     public byte[] Key { get; } = RandomNumberGenerator.GetBytes(PushDigest.KeyBytes);
 
-    /// <returns>Whether this push is such a repetition. Each is taken once.</returns>
+    /// <returns>Whether the push is a retry of an unanswered one. Each digest matches only once.</returns>
     public bool Take(PushDigest digest)
     {
         lock (_gate)
@@ -55,8 +55,8 @@ internal sealed class UnansweredPushes
     }
 
     /// <summary>Makes the context of a push's position.</summary>
-    /// <param name="offset">Of the position.</param>
-    /// <param name="pushes">Those without an answer, in their order.</param>
+    /// <param name="offset">The offset of the position.</param>
+    /// <param name="pushes">The digests of the unanswered pushes, oldest first.</param>
     public string Write(long offset, IEnumerable<PushDigest> pushes)
     {
         var last = pushes.TakeLast(CountMax).ToArray();

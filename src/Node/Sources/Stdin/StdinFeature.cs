@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Stdin;
 
-/// <summary>Reads standard input.</summary>
+/// <summary>Registers <c>loki.source.stdin</c>.</summary>
 /// <param name="ended">Called when the input has ended and is delivered.</param>
 internal sealed class StdinFeature(Action ended) : Feature
 {

@@ -5,19 +5,20 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Stdin;
 
-/// <summary><c>loki.source.stdin</c>: the lines of standard input, as of <c>cat app.log | weir promtail -stdin</c>.
-/// </summary>
+/// <summary><c>loki.source.stdin</c>: reads lines from standard input, as in <c>cat app.log | weir promtail
+/// -stdin</c>.</summary>
 /// <param name="open">Opens the input.</param>
-/// <param name="isDelivered">Whether no endpoint waits for anything that is stored.</param>
+/// <param name="isDelivered">Returns whether all data in the spool has been delivered.</param>
 /// <param name="end">Called when the input has ended and is delivered.</param>
 internal sealed class StdinSource(
     IComponentHost host, ISourcePositions positions, Func<Stream> open, Func<bool> isDelivered, Action end)
     : Component<StdinSourceOptions>(host), ILossCounter
 {
-    /// <summary>The rest of a longer line is a line of its own.</summary>
+    /// <summary>Longer lines are split.</summary>
     private const int LineBytesMax = LogBatch.ArenaDefault;
 
-    /// <summary>Lanes learn of lines a moment after these are stored.</summary>
+    /// <summary>The interval between checks for delivery. The first check waits too, because lanes see lines shortly
+    /// after they are stored.</summary>
     private static readonly TimeSpan DeliveryPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly SourceKey _key = new(host.Id, "stdin");
@@ -37,7 +38,7 @@ internal sealed class StdinSource(
         await using var bytes = open();
         Host.Report(HealthState.Healthy, "reading standard input");
         _sequence = (await positions.ResumeAsync(_key, cancel))?.Offset ?? 0;
-        // Nothing ends a read of a terminal, so a stop leaves it behind, with the memory that it reads into.
+        // A terminal read cannot be cancelled, so a stop abandons the read and its buffer.
         var input = await Utf8Input.OpenAsync(bytes, LineBytesMax, cancel).WaitAsync(cancel);
         using var handOver = new HandOverTime(cancel);
         try
@@ -61,7 +62,7 @@ internal sealed class StdinSource(
         }
 
         Host.Report(HealthState.Exited, "standard input has ended");
-        await positions.ResumeAsync(_key, cancel); // all of it is stored
+        await positions.ResumeAsync(_key, cancel); // waits until all lines are stored
         do await Task.Delay(DeliveryPoll, Time, cancel);
         while (!isDelivered());
         end();
@@ -95,7 +96,7 @@ internal sealed class StdinSource(
         await inlet.SendAsync(batch, cancel);
     }
 
-    /// <param name="isOver">What has no line break is a line, too.</param>
+    /// <param name="isOver">Whether the input has ended, so that a last line needs no line break.</param>
     private LogBatch TakeLines(bool isOver)
     {
         var batch = new LogBatch { Losses = this };
@@ -109,10 +110,10 @@ internal sealed class StdinSource(
             var hasBreak = length >= 0;
             if (!hasBreak && !isOver && left.Length < _buffer.Length) break;
             if (!hasBreak) length = left.Length;
-            // Loki keeps one of two equal lines with equal timestamps, so each line gets a nanosecond of its own.
+            // Loki deduplicates equal lines with equal timestamps, so each line gets a unique timestamp.
             _last = ArrivalTime.GetNext(_last, now);
             var line = left[..length].TrimEnd((byte)'\r');
-            // Loki refuses what is no UTF-8: such bytes are replaced.
+            // Loki rejects invalid UTF-8, so such bytes are replaced.
             if (TextRepair.RepairUtf8(line) is { } repaired) line = repaired;
             if (line.Length > 0) batch.Add(_last, labels, line, resume: 0);
             left = left[(hasBreak ? length + 1 : length)..];

@@ -5,10 +5,10 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Sources.Stdin;
 
-/// <summary>Makes UTF-8 without a byte order mark of what a shell pipes in: PowerShell writes UTF-16.</summary>
+/// <summary>Converts piped input to UTF-8 without a byte order mark. PowerShell, for example, writes UTF-16.</summary>
 internal static class Utf8Input
 {
-    /// <summary>Waits for the first bytes, which tell the encoding.</summary>
+    /// <summary>Waits for the first bytes, and detects the encoding from them.</summary>
     /// <returns>A stream that reads the input, and leaves it open.</returns>
     public static async Task<Stream> OpenAsync(Stream input, int bufferBytes, CancellationToken cancel)
     {
@@ -17,7 +17,7 @@ internal static class Utf8Input
         {
             var read = await reader.ReadAsync(cancel);
             var head = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, TextDecoding.HeadBytes)).ToArray();
-            // A short first line is not kept waiting.
+            // Wait for more bytes, unless a short first line is already complete.
             if (head.Length < TextDecoding.HeadBytes && !read.IsCompleted && head is not [.., (byte)'\n'])
             {
                 reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);

@@ -8,7 +8,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Syslog;
 
 /// <summary>The certificates of a listener. Files that change are read again at the next handshake.</summary>
-/// <exception cref="ComponentException">When it is made: the certificate cannot be used.</exception>
+/// <exception cref="ComponentException">Thrown by the constructor if the certificate cannot be used.</exception>
 internal sealed class ListenerTls(IComponentHost host, TlsOptions options)
 {
     private readonly Lock _gate = new();

@@ -2,20 +2,20 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>Notes a listener whose recent messages mostly do not have its format. Any thread.</summary>
+/// <summary>Creates a note if most of a listener's recent messages do not match its format. Thread-safe.</summary>
 internal sealed class ParseFailures
 {
     /// <summary>The counts cover the current period and the one before it.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromMinutes(5);
 
-    /// <summary>Fewer are somebody's experiment.</summary>
+    /// <summary>Minimum number of failures for a note. Fewer are probably a manual test.</summary>
     private const int FailuresMin = 5;
 
     private readonly Lock _gate = new();
     private Counts _current, _previous;
     private long _period;
 
-    /// <param name="now">Of a monotonic clock.</param>
+    /// <param name="now">The current time on a monotonic clock.</param>
     public void Add(int messages, int unparsed, TimeSpan now)
     {
         lock (_gate)

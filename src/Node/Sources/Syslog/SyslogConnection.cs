@@ -7,7 +7,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>Reads one sender's connection: no more is read until what came before is handed over.</summary>
+/// <summary>Reads one sender's connection. It reads more only after the pipeline has accepted the previous
+/// lines.</summary>
 /// <param name="stream">The <paramref name="socket"/>, or TLS on top of it.</param>
 internal sealed class SyslogConnection(
     SyslogContext context, ConnectionBacklog backlog, PacedSocketStream socket, Stream stream, SyslogPeer peer,
@@ -16,13 +17,13 @@ internal sealed class SyslogConnection(
     /// <summary>Bytes read at once from a busy connection, if the memory budget has room.</summary>
     private const int ReadBytes = 64 * 1024;
 
-    /// <summary>The buffer of such a read, and its batch.</summary>
+    /// <summary>The memory reserved for a large read: its buffer and its batch.</summary>
     private const int ReadMemoryBytes = 6 * ReadBytes;
 
     private const int LineBytesTypical = 128;
 
-    /// <summary>What is still read of a connection when Weir stops: a sender that never pauses must not keep
-    /// it.</summary>
+    /// <summary>Maximum bytes read from a connection after a stop, so that a sender that never pauses cannot delay the
+    /// stop.</summary>
     private const int LastBytesMax = 4 * 1024 * 1024;
 
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
@@ -50,7 +51,8 @@ internal sealed class SyslogConnection(
                 _filled += await reading;
                 reading = Nothing;
                 await SendAsync(frames, atEnd: false, inlet, handOver.Token);
-                // A stop does not cancel it: ReadLastAsync needs its data, and TLS cannot go on after a cancellation.
+                // A stop does not cancel the read: ReadLastAsync needs its data, and TLS cannot go on after a
+                // cancellation.
                 reading = stream.ReadAsync(PrepareRead(), CancellationToken.None).AsTask();
             }
             while (await WaitAsync(reading, inlet, cancel) && await reading > 0);
@@ -90,7 +92,7 @@ internal sealed class SyslogConnection(
         return _buffer.AsMemory(_filled);
     }
 
-    /// <returns>False: nothing came for too long.</returns>
+    /// <returns>False if the connection has been idle for too long.</returns>
     private async ValueTask<bool> WaitAsync(Task reading, FanOut inlet, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
@@ -120,7 +122,7 @@ internal sealed class SyslogConnection(
         return true;
     }
 
-    /// <summary>Weir stops. What the sender wrote until now is here already, and nobody sends it again.</summary>
+    /// <summary>At a stop, reads the data that has already arrived, because the sender will not resend it.</summary>
     private async Task ReadLastAsync(SyslogFrames frames, Task<int> reading, FanOut inlet, CancellationToken cancel)
     {
         socket.StopWaiting();
@@ -142,7 +144,8 @@ internal sealed class SyslogConnection(
         }
     }
 
-    /// <summary>Hands over what came last, although no end of a message followed: nobody sends it again.</summary>
+    /// <summary>Sends the remaining bytes even if their message is incomplete, because the sender will not resend
+    /// them.</summary>
     private async Task EndAsync(SyslogFrames frames, int read, FanOut inlet, CancellationToken cancel)
     {
         _filled += read;

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Syslog;
 
 /// <summary>What the listeners of one component share.</summary>
-/// <param name="ForwardTo">Receivers as they stand.</param>
+/// <param name="ForwardTo">Returns the current receivers.</param>
 internal sealed record SyslogContext(
     IComponentHost Host, SyslogMetrics Metrics, SyslogPeers Peers, Func<IReadOnlyList<ILogsReceiver>> ForwardTo)
 {
@@ -13,7 +13,7 @@ internal sealed record SyslogContext(
 
     /// <summary>Reserves consecutive nanoseconds for the lines of one read. Connections are read at the same tick, and
     /// Loki would drop a line that two of them send with the same timestamp.</summary>
-    /// <returns>The first of them, in Unix nanoseconds.</returns>
+    /// <returns>The first reserved timestamp, in Unix nanoseconds.</returns>
     public long ReserveTimestamps(int count)
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>Listens for syslog.</summary>
+/// <summary>Registers <c>loki.source.syslog</c>.</summary>
 internal sealed class SyslogFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -8,20 +8,19 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>The label set of a message, from what the rules read of it.</summary>
-/// <remarks>The rules run once for each combination of values that they read. One user at a time.</remarks>
+/// <summary>Computes a message's labels from the fields that the relabeling rules use.</summary>
+/// <remarks>The rules run once for each combination of those fields' values. Not thread-safe.</remarks>
 internal sealed class SyslogLabels
 {
-    /// <summary>Combinations kept by one connection; when there are more, all are forgotten and worked out
-    /// again.</summary>
+    /// <summary>Maximum number of cached combinations per connection. The cache is cleared when it is full.</summary>
     public const int CombinationsMax = 1000;
 
     public const string PeerHostname = "__syslog_connection_hostname";
 
-    /// <summary>Longest combination or name kept.</summary>
+    /// <summary>Maximum length of a cache key.</summary>
     private const int KeyBytesMax = 1024;
 
-    /// <summary>Names of structured data kept with whether they are read.</summary>
+    /// <summary>Maximum number of structured data names for which it is cached whether a rule uses them.</summary>
     private const int NamesMax = 1024;
 
     private const string JobLabel = "job";
@@ -45,7 +44,8 @@ internal sealed class SyslogLabels
     private readonly ArrayBufferWriter<byte> _key = new(KeyBytesMax);
     private readonly ArrayBufferWriter<byte> _name = new();
 
-    /// <param name="component">The id, which is the job of lines that would have no label: Loki refuses those.</param>
+    /// <param name="component">The component's id. It becomes the <c>job</c> of lines without labels, which Loki would
+    /// reject.</param>
     public SyslogLabels(ListenerOptions options, RelabelRules rules, string component, LabelSets sets)
     {
         (_rules, _sets, _constant, _component) = (rules, sets, options.Labels, component);
@@ -53,10 +53,10 @@ internal sealed class SyslogLabels
         _readsStructured = options.LabelStructuredData && rules.Count > 0;
     }
 
-    /// <summary>Times the rules ran.</summary>
+    /// <summary>The number of cache misses, each of which ran the rules.</summary>
     public long Misses { get; private set; }
 
-    /// <returns>The message's labels; null: a rule drops it.</returns>
+    /// <returns>The message's labels, or null if a rule drops the message.</returns>
     public LabelSet? Resolve(SyslogPeer peer, in SyslogMessage message, bool isParsed)
     {
         _key.ResetWrittenCount();
@@ -97,7 +97,7 @@ internal sealed class SyslogLabels
         _key.Advance(4);
     }
 
-    /// <summary>A parameter stands in the key as -1, its label's name, and its value.</summary>
+    /// <summary>Adds structured data parameters to the cache key, each as -1, its label name, and its value.</summary>
     private void AddStructured(ReadOnlySpan<byte> elements)
     {
         var reader = new StructuredDataReader(elements);
@@ -115,7 +115,7 @@ internal sealed class SyslogLabels
         }
     }
 
-    /// <returns>Null when no rule reads it.</returns>
+    /// <returns>The parameter's label name, or null if no rule uses it.</returns>
     private string? LabelOf(ReadOnlySpan<byte> id, ReadOnlySpan<byte> name)
     {
         _name.ResetWrittenCount();
@@ -123,7 +123,7 @@ internal sealed class SyslogLabels
         _name.Write("\0"u8);
         _name.Write(name);
         if (_structured.TryGet(_name.WrittenSpan, out var known)) return known;
-        // Alloy leaves dots and hyphens in the name. Rules that spell it so find it, too.
+        // Alloy keeps dots and hyphens in the name, so rules with that spelling must match too.
         var asSent = StructuredPrefix + Encoding.UTF8.GetString(id).Replace('@', '_') + "_"
             + Encoding.UTF8.GetString(name);
         var clean = ForeignNames.Sanitise(asSent);
@@ -147,8 +147,8 @@ internal sealed class SyslogLabels
         return set.Count > 0 ? set : _sets.Of([new Label(JobLabel, _component)]);
     }
 
-    /// <summary>A <c>labelmap</c> makes names of what senders wrote, and Loki refuses a stream for one it does not
-    /// take.</summary>
+    /// <summary>Sanitizes label names. A <c>labelmap</c> rule can create names from sender input, and Loki rejects a
+    /// stream with an invalid name.</summary>
     private static Dictionary<string, string> WithValidNames(IEnumerable<KeyValuePair<string, string>> labels)
     {
         var valid = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -161,7 +161,7 @@ internal sealed class SyslogLabels
         return valid;
     }
 
-    /// <summary>A text with its length before it, from <paramref name="at"/> on; both are passed over.</summary>
+    /// <summary>Reads a length-prefixed string at <paramref name="at"/>, and advances the key past it.</summary>
     private static string Text(ref ReadOnlySpan<byte> key, int at)
     {
         var length = BinaryPrimitives.ReadInt32LittleEndian(key[at..]);

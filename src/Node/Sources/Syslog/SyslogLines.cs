@@ -9,26 +9,29 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>How lines are made of messages; swapped whole when arguments change.</summary>
+/// <summary>The options and rules with which messages become lines. It is replaced as a whole when the arguments
+/// change.</summary>
 internal sealed record SyslogForm(ListenerOptions Options, RelabelRules Rules)
 {
-    /// <summary>Whether a rule asks for senders' names.</summary>
+    /// <summary>Whether a relabeling rule uses the sender's host name.</summary>
     public bool NamesPeers { get; } = Rules.Reads(SyslogLabels.PeerHostname);
 
-    /// <summary>They begin anew with each form, so that a corrected format ends the note at once.</summary>
+    /// <summary>The parse failure counts. They restart when the arguments change, so that correcting the format ends
+    /// the note at once.</summary>
     public ParseFailures Failures { get; } = new();
 }
 
-/// <summary>Makes lines of messages: those of one connection, or all that come over UDP.</summary>
+/// <summary>Converts the messages of one TCP connection, or of a UDP listener, to lines.</summary>
 internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
 {
     /// <summary>Longest line delivered in one piece.</summary>
     public const int LineBytesMax = 256 * 1024;
 
-    // A replacement takes three bytes, and may stand for a single one.
+    // U+FFFD takes three bytes, and may replace a single byte.
     private const int CleanGrowthMax = 3;
 
-    /// <summary>Of what is said about a message; the texts are this program's.</summary>
+    /// <summary>Maximum length of a <c>parse_error</c> value. These texts come from Weir, not from the
+    /// sender.</summary>
     private const int FaultBytesMax = 256;
 
     private const string TooLong = "it is longer than max_message_length";
@@ -40,16 +43,16 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     private long _lastRaw = long.MinValue;
     private long _lastGiven = long.MinValue;
 
-    /// <summary>Of the structured metadata of a message that is not what its sender meant.</summary>
+    /// <summary>The name of the structured metadata that marks a malformed or split message.</summary>
     private static ReadOnlySpan<byte> FaultName => "parse_error"u8;
 
-    /// <summary>The form that the batch begun last is made by.</summary>
+    /// <summary>The options and rules of the current batch.</summary>
     public SyslogForm Form => _form ?? current();
 
     /// <summary>When the next messages arrived, in Unix nanoseconds.</summary>
     public long Now { get; set; }
 
-    /// <summary>A batch begins: the arguments are read once for it.</summary>
+    /// <summary>Starts a batch, and picks up changed arguments.</summary>
     public void Begin()
     {
         var form = current();
@@ -57,7 +60,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
             (_form, _labels) = (form, new SyslogLabels(form.Options, form.Rules, host.Id, host.Labels));
     }
 
-    /// <param name="peer">Who sent it.</param>
+    /// <param name="peer">The message's sender.</param>
     /// <param name="bytes">One message, without framing.</param>
     public void Take(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> bytes)
     {
@@ -79,18 +82,19 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
         {
             var isOwnTime = options.UseIncomingTimestamp && message.HasTimestamp;
             var isWhole = options.UseWholeMessage && options.Format == SyslogFormat.Rfc5424;
-            if (fault.Length > 0) CountMalformed(peer, fault); // its priority is known, the rest of its head is not
+            if (fault.Length > 0) CountMalformed(peer, fault); // only the priority could be parsed
             AddLine(batch, Unique(isOwnTime ? message.Timestamp : Now), set, isWhole ? bytes : message.Text,
                 fault.Length > 0 ? fault : null);
         }
     }
 
-    /// <summary>The sender went away within a message.</summary>
+    /// <summary>Adds a message that was cut off, for example by a disconnect.</summary>
     public void TakeCut(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> bytes) =>
         TakeMalformed(batch, peer, bytes, "it ends before the length that stands before it");
 
-    /// <summary>A piece of a message longer than <c>max_message_length</c>, in the order in which they came.</summary>
-    /// <remarks>The first one says what the labels are of all.</remarks>
+    /// <summary>Adds a piece of a message that is longer than <c>max_message_length</c>. Pieces must be added in
+    /// order.</summary>
+    /// <remarks>The first piece determines the labels of all pieces.</remarks>
     public void TakePiece(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> piece, bool isFirst)
     {
         var options = _form!.Options;
@@ -120,7 +124,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
         return counts;
     }
 
-    /// <summary>Delivers a message as it came, with what is wrong in its structured metadata.</summary>
+    /// <summary>Adds a message unparsed, with the error in its structured metadata.</summary>
     private void TakeMalformed(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> bytes, string fault)
     {
         if (_labels!.Resolve(peer, default, isParsed: false) is not { } set)
@@ -157,7 +161,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
         }
     }
 
-    /// <param name="fault">Why the line is not what its sender meant; null: it is.</param>
+    /// <param name="fault">The value of <c>parse_error</c>, or null for a valid message.</param>
     private void AddLine(LogBatch batch, long timestamp, LabelSet set, ReadOnlySpan<byte> line, string? fault = null)
     {
         var (metadata, metadataLength) = fault is null ? (0, 0) : AppendFault(batch, fault);
@@ -192,8 +196,8 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
         return batch.Advance(length);
     }
 
-    /// <summary>Loki keeps one of two equal lines with equal timestamps, so the second one is a nanosecond
-    /// later.</summary>
+    /// <summary>Returns a unique timestamp. Loki deduplicates equal lines with equal timestamps, so a repeated time is
+    /// advanced by a nanosecond.</summary>
     private long Unique(long timestamp)
     {
         var follows = timestamp >= _lastRaw && timestamp <= _lastGiven;

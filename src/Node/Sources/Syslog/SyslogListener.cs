@@ -6,8 +6,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>One <c>listener</c> block at work: binds its address, and again where that failed.</summary>
-/// <param name="changed">Called when the state has.</param>
+/// <summary>Runs one <c>listener</c> block. It binds the address, and retries if that fails.</summary>
+/// <param name="changed">Called when the listener's state has changed.</param>
 internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Action changed)
 {
     private readonly Supervisor _supervisor = context.Host.Supervisor.CreateChild(
@@ -21,10 +21,11 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
 
     public ListenerProgress Progress { get; } = new(context.Host.Time);
 
-    /// <summary>Where it listens, with the port that the system chose when 0 was asked for; null: not yet.</summary>
+    /// <summary>The listen address, including the port that the system chose for port 0. Null while the listener is not
+    /// bound.</summary>
     public IPEndPoint? Bound => _bound;
 
-    /// <summary>Why it does not listen; null: it does, or is about to.</summary>
+    /// <summary>Why the listener cannot listen. Null if it is listening or starting.</summary>
     public Fault? Fault => _fault;
 
     public Fault? FindFormatNote()
@@ -33,7 +34,7 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
         return form.Failures.FindFault(form.Options, context.Host.Time.GetElapsedTime(0));
     }
 
-    /// <summary>Takes over other arguments of the same address.</summary>
+    /// <summary>Applies new arguments that have the same address, without closing connections.</summary>
     public void Apply(SyslogForm form) => _form = form;
 
     /// <summary>Runs until cancelled.</summary>
@@ -63,7 +64,7 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
 
     private async Task ServeAsync(CancellationToken cancel)
     {
-        _ = ListenAddress.TryParse(Options.Address, out var address); // checked when the options were
+        _ = ListenAddress.TryParse(Options.Address, out var address); // already validated with the options
         var isTcp = Options.Protocol == ListenerProtocol.Tcp;
         using var socket = await ListenSocket.OpenAsync(
             context.Host, address!, isTcp ? ProtocolType.Tcp : ProtocolType.Udp, cancel);

@@ -3,31 +3,33 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>What became of messages since the last look.</summary>
+/// <summary>Counts of messages by outcome, since the metrics were last updated.</summary>
 internal record struct MessageCounts
 {
     public int Lines;
 
-    /// <summary>Whole messages, and those of them that do not have the listener's format, delivered or not.</summary>
+    /// <summary>The number of complete messages, and how many of them did not match the listener's format, delivered or
+    /// not.</summary>
     public int Messages, Unparsed;
 
-    /// <summary>Delivered as they came: malformed.</summary>
+    /// <summary>Malformed messages, which were delivered unparsed.</summary>
     public int Malformed;
 
-    /// <summary>Delivered in pieces: longer than <c>max_message_length</c>.</summary>
+    /// <summary>Messages longer than <c>max_message_length</c>, which were delivered in pieces.</summary>
     public int TooLong;
 
-    /// <summary>Dropped: without a text.</summary>
+    /// <summary>Messages dropped because they have no text.</summary>
     public int Empty;
 
-    /// <summary>Dropped: the relabelling rules drop them.</summary>
+    /// <summary>Messages dropped by a relabeling rule.</summary>
     public int Unwanted;
 
-    /// <summary>Bytes that are no UTF-8.</summary>
+    /// <summary>Bytes that were replaced because they are invalid UTF-8.</summary>
     public long InvalidBytes;
 }
 
-/// <summary>What one <c>loki.source.syslog</c> counts; Alloy's names where there is one.</summary>
+/// <summary>The metrics of one <c>loki.source.syslog</c>. They have Alloy's names where Alloy has the same
+/// metric.</summary>
 internal sealed class SyslogMetrics : ILossCounter
 {
     private const string Component = "component_id";
@@ -91,11 +93,12 @@ internal sealed class SyslogMetrics : ILossCounter
 
     public Metric ClosedForTls { get; }
 
-    /// <summary>Messages that were taken and found no place before the end: the spool took nothing, or what follows
-    /// failed.</summary>
+    /// <summary>Counts received messages that were lost, because the spool did not accept them before a stop, or the
+    /// pipeline failed.</summary>
     public void GiveUp(int lines) => Miss(_givenUp, GivenUp, lines);
 
-    /// <summary>A datagram came while <see cref="DatagramQueue.BytesMax"/> waited.</summary>
+    /// <summary>Counts a datagram that was dropped because the queue already held
+    /// <see cref="DatagramQueue.BytesMax"/>.</summary>
     public void RefuseByQueue() => Miss(_refusedByQueue, QueueFull, 1);
 
     /// <summary>The kernel dropped datagrams because the socket's buffer was full.</summary>

@@ -4,13 +4,13 @@ using System.Text;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>Who sent a message, as labels say it.</summary>
-/// <param name="Address">UTF-8.</param>
-/// <param name="Hostname">UTF-8; empty where the address has no name, or no rule asks for it.</param>
+/// <summary>A message's sender, as label values.</summary>
+/// <param name="Address">The IP address as UTF-8 text.</param>
+/// <param name="Hostname">The host name in UTF-8. Empty if the address has no name, or no rule uses it.</param>
 internal sealed record SyslogPeer(byte[] Address, byte[] Hostname);
 
-/// <summary>Finds the names of senders.</summary>
-/// <param name="lookUp">The name of an address; "" when it has none.</param>
+/// <summary>Resolves the host names of senders.</summary>
+/// <param name="lookUp">Returns an address's host name, or "" if it has none.</param>
 internal sealed class SyslogPeers(Func<IPAddress, CancellationToken, Task<string>> lookUp)
 {
     private static readonly TimeSpan LookUpTimeout = TimeSpan.FromSeconds(2);
@@ -27,7 +27,7 @@ internal sealed class SyslogPeers(Func<IPAddress, CancellationToken, Task<string
         }
     });
 
-    /// <param name="isNamed">Whether the name is asked for: that may take two seconds.</param>
+    /// <param name="isNamed">Whether to look up the host name, which can take up to two seconds.</param>
     public async ValueTask<SyslogPeer> FindAsync(IPAddress address, bool isNamed, CancellationToken cancel)
     {
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();

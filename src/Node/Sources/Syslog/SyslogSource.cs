@@ -4,17 +4,17 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>What the admin endpoint shows of a listener.</summary>
-/// <param name="Address">As it is configured.</param>
-/// <param name="Bound">Where it listens, with its port; null: it does not.</param>
+/// <summary>A listener's status in the admin API.</summary>
+/// <param name="Address">The configured address.</param>
+/// <param name="Bound">The address and port that the listener is bound to, or null if it is not listening.</param>
 public sealed record ListenerStatus(string Address, string Protocol, string? Bound);
 
-/// <summary>What the admin endpoint shows of a <c>loki.source.syslog</c>.</summary>
+/// <summary>The status of a <c>loki.source.syslog</c> in the admin API.</summary>
 public sealed record SyslogStatus(IReadOnlyList<ListenerStatus> Listeners);
 
-/// <summary><c>loki.source.syslog</c>: messages that others send over TCP and UDP.</summary>
-/// <remarks>There is nothing to resume: a sender over TCP is read no faster than the pipeline takes, one over UDP is
-/// not waited for, and what is refused is counted. Other labels or rules leave sockets and connections alone.</remarks>
+/// <summary><c>loki.source.syslog</c>: receives syslog messages over TCP and UDP.</summary>
+/// <remarks>There are no positions to resume. TCP senders get backpressure. UDP datagrams are dropped and counted if
+/// the pipeline cannot keep up. A change of labels or rules keeps sockets and connections open.</remarks>
 internal sealed class SyslogSource : Component<SyslogSourceOptions>, IProgressSource
 {
     private readonly SyslogContext _context;

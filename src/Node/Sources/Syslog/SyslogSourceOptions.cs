@@ -7,14 +7,14 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>What carries messages.</summary>
+/// <summary>The transport protocol of a listener.</summary>
 public enum ListenerProtocol : byte
 {
     Tcp,
     Udp,
 }
 
-/// <summary>How messages are written.</summary>
+/// <summary>The format of a listener's messages.</summary>
 public enum SyslogFormat : byte
 {
     [Spelling("rfc5424")]
@@ -23,7 +23,7 @@ public enum SyslogFormat : byte
     [Spelling("rfc3164")]
     Rfc3164,
 
-    /// <summary>Lines of any kind.</summary>
+    /// <summary>Arbitrary lines, which are not parsed.</summary>
     Raw,
 }
 
@@ -141,13 +141,15 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
 
     internal TimeSpan Idle => IdleTimeout == TimeSpan.Zero ? TimeSpan.FromSeconds(120) : IdleTimeout;
 
-    /// <summary>What ends each message, whatever it begins with; null: the sender's first byte tells.</summary>
+    /// <summary>The byte that ends each raw message. Null if the framing is detected from the sender's first
+    /// byte.</summary>
     internal byte? Delimiter => Format != SyslogFormat.Raw ? null : Raw.UseNullTerminator ? (byte)0 : (byte)'\n';
 
     /// <summary>As in Promtail and Alloy, a block without a certificate or CA does not turn TLS on.</summary>
     internal TlsOptions? UsedTls => Tls is { HasCertificate: false, CaFile: "", CaPem: "" } ? null : Tls;
 
-    /// <summary>Whether both take the same connections.</summary>
+    /// <summary>Whether both have the same address, protocol and TLS settings, so that a running listener can be
+    /// kept.</summary>
     internal bool ListensLike(ListenerOptions other) =>
         Address == other.Address && Protocol == other.Protocol && OptionEquality.AreEqual(Tls, other.Tls);
 

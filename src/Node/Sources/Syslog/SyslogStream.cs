@@ -3,10 +3,10 @@ using Weir.Protocol.Syslog;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>Takes all whole messages out of bytes that came.</summary>
+/// <summary>Splits received bytes into messages, and adds them to a batch.</summary>
 internal static class SyslogStream
 {
-    /// <returns>Bytes that are done with; at the end all.</returns>
+    /// <returns>The number of bytes consumed. At the end of the stream, all are consumed.</returns>
     public static int Take(
         SyslogFrames frames, SyslogLines lines, LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> bytes, bool atEnd)
     {

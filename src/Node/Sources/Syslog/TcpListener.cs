@@ -10,16 +10,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>Accepts connections of senders, each with a loop of its own.</summary>
-/// <param name="supervisor">The listener's: the parent of the connections.</param>
+/// <summary>Accepts TCP connections, and runs a loop for each.</summary>
+/// <param name="supervisor">The listener's supervisor, which is the parent of the connections.</param>
 internal sealed class TcpListener(
     SyslogContext context, ListenerProgress progress, Supervisor supervisor, ListenSocket socket,
     Func<SyslogForm> form)
 {
-    /// <summary>Connections of one listener; further ones are closed at once.</summary>
+    /// <summary>Maximum number of connections per listener. Further connections are closed at once.</summary>
     public const int ConnectionsMax = 1024;
 
-    /// <summary>Connections that wait to be accepted: all senders of a host, after a restart. The kernel lowers it to
+    /// <summary>The listen backlog. It has room for all senders reconnecting after a restart. The kernel caps it at
     /// <c>net.core.somaxconn</c>.</summary>
     private const int BacklogMax = 4096;
 
@@ -28,7 +28,7 @@ internal sealed class TcpListener(
     /// <summary>When another listener takes the port, senders have this long to finish and connect again.</summary>
     private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>A fault ends its connection; the sender opens another one.</summary>
+    /// <summary>A failed connection is never restarted, because the sender opens a new one.</summary>
     private static readonly RestartPolicy Never = new(0, TimeSpan.Zero, TimeSpan.Zero, TimeSpan.MaxValue);
 
     private readonly HashSet<Task> _connections = [];
@@ -37,7 +37,7 @@ internal sealed class TcpListener(
     private volatile bool _hasResettingSender;
 
     /// <summary>Runs until the lease ends; all connections have ended then.</summary>
-    /// <exception cref="SocketException">The socket accepts none any more.</exception>
+    /// <exception cref="SocketException">The socket can no longer accept connections.</exception>
     /// <exception cref="ComponentException">The certificate cannot be used.</exception>
     public async Task RunAsync()
     {

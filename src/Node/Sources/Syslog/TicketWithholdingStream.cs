@@ -18,7 +18,7 @@ internal sealed class TicketWithholdingStream : SequentialStream
     public override bool CanWrite => true;
 
     /// <summary>Runs the server's side of a handshake.</summary>
-    /// <param name="connection">The result owns it.</param>
+    /// <param name="connection">The underlying stream, which the returned stream owns.</param>
     /// <exception cref="AuthenticationException">The handshake failed.</exception>
     public static async Task<SslStream> AuthenticateAsync(
         Stream connection, SslServerAuthenticationOptions options, CancellationToken cancel)

@@ -6,11 +6,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
 
-/// <summary>Takes messages from a UDP socket: one loop empties the socket, another one feeds the pipeline.</summary>
+/// <summary>Receives messages from a UDP socket. One loop drains the socket, and another feeds the pipeline.</summary>
 internal sealed class UdpListener(
     SyslogContext context, ListenerProgress progress, ListenSocket socket, Func<SyslogForm> form)
 {
-    /// <summary>Lines of a batch; one is sent when its arena is full, too.</summary>
+    /// <summary>Maximum lines per batch. A batch is also sent when its buffer is full.</summary>
     private const int BatchLinesMax = 4096;
 
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
@@ -59,7 +59,7 @@ internal sealed class UdpListener(
         finally
         {
             context.Metrics.RefuseBySystem(_drops.Take());
-            context.Metrics.GiveUp(queue.Swap().Count); // none, unless what follows failed
+            context.Metrics.GiveUp(queue.Swap().Count); // 0, unless the pipeline failed
         }
     }
 
@@ -99,11 +99,12 @@ internal sealed class UdpListener(
         }
         finally
         {
-            context.Metrics.GiveUp(datagrams.Count - next); // none, unless what follows failed
+            context.Metrics.GiveUp(datagrams.Count - next); // 0, unless the pipeline failed
         }
     }
 
-    /// <summary>Raw lines, and messages with their length before them, are framed as they are over TCP.</summary>
+    /// <summary>Adds the messages of a datagram. Raw lines and length-prefixed messages use the same framing as over
+    /// TCP.</summary>
     private void TakeDatagram(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> datagram)
     {
         var options = _lines.Form.Options;

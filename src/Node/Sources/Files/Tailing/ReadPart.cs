@@ -5,25 +5,26 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>What was read of a generation, and the rules by which another file is taken for it.</summary>
+/// <summary>The part of a generation that was read, with the checks by which a file is matched against it.</summary>
 /// <seealso href="docs/decisions/0012-file-rotation.md"/>
 internal readonly record struct ReadPart(SourcePosition Position, FilePlace Place)
 {
     public long Offset => Position.Offset;
 
-    /// <returns>Null: there is no position, or it is not a file's.</returns>
+    /// <returns>Null if there is no position, or if it does not belong to a file.</returns>
     public static ReadPart? Of(SourcePosition? position) =>
         position is not null && FilePlace.TryParse(position.Context, out var place) ? new(position, place) : null;
 
-    /// <summary>Whether it was read from this inode, whatever that holds now.</summary>
+    /// <summary>Whether this part was read from the given inode, regardless of the inode's current content.</summary>
     public bool IsFrom(in FileFacts file) => file.Identity == Place.Identity && file.Born == Place.Born;
 
-    /// <summary>Whether it was read from this file, and nothing was written to that since.</summary>
+    /// <summary>Whether this part was read from the given file, and the file has not been modified since.</summary>
     public bool IsAllOf(in FileFacts file) => IsFrom(file) && file.Modified == Place.Modified;
 
     public bool IsIn(OpenedFile file) => Place.IsIn(file.Content, file.Facts.Size, Offset);
 
-    /// <summary>Whether a file holds these bytes and no others, or was copied before the last of them came.</summary>
+    /// <summary>Whether a file contains exactly this part, or is a shorter copy that was made before the last
+    /// read.</summary>
     public bool IsCopiedTo(OpenedFile file)
     {
         using var content = file.CreateView();

@@ -18,9 +18,9 @@ internal readonly record struct ResumePoint(long Offset, uint Crc)
     }
 }
 
-/// <summary>Places before a position at which reading can resume if the file loses its tail. They are dense near the
-/// position, because a power failure takes only the last seconds of a file.</summary>
-/// <param name="Sequence">Of their generation.</param>
+/// <summary>Offsets before a position at which reading can resume if the file loses its end. They are dense near the
+/// position, because a power failure loses only the last seconds of a file.</summary>
+/// <param name="Sequence">The sequence number of the generation that the points belong to.</param>
 /// <param name="Points">In ascending order.</param>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Points)
@@ -31,7 +31,8 @@ internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Po
     /// <summary>Limits a file to 30 points, which reach back about 1 GiB.</summary>
     private const int StepBytesMax = 256 * 1024 * 1024;
 
-    /// <summary>With four, fewer bytes are read again than were lost, or at most one step.</summary>
+    /// <summary>Points kept for each step size. With four, fewer bytes are read again than were lost, or at most one
+    /// step.</summary>
     private const int PointsPerStep = 4;
 
     private const string Version = "p1";
@@ -40,7 +41,8 @@ internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Po
 
     public long End => Points.Count == 0 ? 0 : Points[^1].Offset;
 
-    /// <summary>A row beside the <see cref="PathRecord"/>, so that the position keeps its format.</summary>
+    /// <summary>Returns the key of the points. They are stored next to the <see cref="PathRecord"/>, so that the
+    /// position keeps its format.</summary>
     public static SourceKey GetKey(string component, string path, int slot) =>
         FileKeys.Of(PathRecord.GetComponent(component), path, slot, 1);
 

@@ -28,7 +28,8 @@ internal sealed class RotatedTargets(IReadOnlyDictionary<(string Path, int Slot)
         return originals;
     }
 
-    /// <summary>A target with other labels is another stream, which gets all lines of its file.</summary>
+    /// <summary>Whether <paramref name="path"/> is named as a rotated file of <paramref name="log"/>, and has the same
+    /// labels. A target with other labels is another stream, which gets all lines of its file.</summary>
     public bool IsRotation(string path, string log) => IsNamedAfter(path, log) && !IsNamedAfter(log, path)
         && FindLabels(path) is { } own && FindLabels(log)?.SequenceEqual(own) == true;
 

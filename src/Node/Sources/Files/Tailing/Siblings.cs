@@ -16,16 +16,18 @@ internal enum NameScope : byte
     All,
 }
 
-/// <summary>Finds what rotation made of a file, among the files of its directory.</summary>
+/// <summary>Finds the rotated files and copies of a log in its folder.</summary>
 internal static class Siblings
 {
-    /// <summary>Whether two listings name the same files alike, empty or not: a copy begins empty.</summary>
+    /// <summary>Whether two listings have the same names and inodes, and agree on which files are empty. A copy starts
+    /// out empty.</summary>
     public static bool AreSame(List<Sibling> siblings, List<Sibling> others) =>
         siblings.Select(Identify).ToHashSet().SetEquals(others.Select(Identify));
 
-    /// <summary>The regular files that may have come of a path, and what it names itself.</summary>
-    /// <param name="target">What the path links to, where rotation happens too; null: it is no link.</param>
-    /// <param name="failed">Gets the error number of each file that cannot be examined.</param>
+    /// <summary>Lists the file at a path, and the regular files that may have been rotated from it.</summary>
+    /// <param name="target">The path's symlink target, whose folder is searched too. Null if the path is not a
+    /// link.</param>
+    /// <param name="failed">Called with the errno of each file that cannot be examined.</param>
     /// <param name="sought">An inode that is included under any name.</param>
     /// <exception cref="IOException">The folder cannot be listed now.</exception>
     public static List<Sibling> Of(
@@ -34,7 +36,7 @@ internal static class Siblings
     {
         var siblings = List(folders, path, scope, failed, sought);
         if (target is null) return siblings;
-        // Both folders may be one. The file itself is listed under the path alone.
+        // Both folders may be the same. The file itself is listed only under the path.
         var named = siblings.Find(file => file.Path == path).Facts.Identity;
         return
         [
@@ -44,8 +46,8 @@ internal static class Siblings
         ];
     }
 
-    /// <summary>Orders what rotation made by when it ended. The times of a file system are some milliseconds coarse:
-    /// where two are equal, older ones were renamed first.</summary>
+    /// <summary>Orders rotated files by their last write. File times have a granularity of milliseconds, so ties are
+    /// broken by the change time: older files were renamed first.</summary>
     public static int CompareAge(in FileFacts a, in FileFacts b) =>
         (a.Modified, a.Changed, a.Born).CompareTo((b.Modified, b.Changed, b.Born));
 

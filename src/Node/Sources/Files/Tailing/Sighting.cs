@@ -5,7 +5,7 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <summary>Bytes that a file was seen to have before an offset.</summary>
 /// <remarks>A position at the start of a file has no checksums, and matches any content. A sighting shows that such a
 /// file was truncated, even if it has grown again, and identifies its copy.</remarks>
-/// <param name="Modified">The file's modification time then, or earlier.</param>
+/// <param name="Modified">The file's modification time at the sighting, or an earlier time.</param>
 internal sealed record Sighting(long Offset, Fingerprint Tail, long Modified = 0)
 {
     /// <returns>Null if the file is empty, or ends with reserved space that lines will overwrite, or with a

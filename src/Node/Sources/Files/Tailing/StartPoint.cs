@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Decides where a file that the path came to name is read from.</summary>
+/// <summary>Decides at which offset to start reading a file that has appeared at the path.</summary>
 internal sealed class StartPoint(
     TailedPath path, Generations files, PathFolder folder, MatchedCopy matched, StartAt first)
 {
@@ -48,17 +48,17 @@ internal sealed class StartPoint(
         if (ReadPart.Of(files.TakeHandedOver()) is { } handedOver) known.Add(handedOver);
         if (known.OrderByDescending(read => read.Offset).Any(read => TryGoOn(file, read)))
         {
-            // Under a key of its own all the same: of two in one file, the later key is what it holds.
+            // The file still gets a new key. If two positions are in one file, the later key describes its content.
         }
         else if (first.Offset is { } offset && Fits(file.File, offset)) cursor.Seek(offset);
         else if (first.IsAtEndOf(facts)) SetAtEnd(file);
         else if (matched.Review(facts) == CopyState.AlreadyRead) cursor.Seek(facts.Size);
-        _first = default; // only what was there at first
+        _first = default; // applies only to the first file at the path
         if (cursor.Offset > 0) file.BeginReading();
         if (path.IsArchive) file.File.Renew(); // it takes no memory until its turn comes
     }
 
-    /// <summary>Leaves out all but a last line that is not finished.</summary>
+    /// <summary>Moves to the end of the file, or to the start of an incomplete last line.</summary>
     public void SetAtEnd(Generation file)
     {
         var content = file.File.Content;
@@ -66,7 +66,7 @@ internal sealed class StartPoint(
     }
 
     /// <summary>Resumes in a file that lost its end, after the lines that are known to be read.</summary>
-    /// <returns>False: it did not lose its end, or is another file.</returns>
+    /// <returns>False if the file did not just lose its end, or is a different file.</returns>
     public bool TryGoOnCut(Generation file, in ReadPart read)
     {
         var from = LostTail.FindResumeOffset(path, file.File, read, out var evidence);
@@ -81,7 +81,7 @@ internal sealed class StartPoint(
         return true;
     }
 
-    /// <summary>.NET cuts the time of the positions file to 100 ns.</summary>
+    /// <summary>Allows for .NET truncating the positions file's time to 100 ns.</summary>
     private static bool IsCreatedAfter(in FileFacts file, long savedAt) =>
         file.Born >= savedAt + TimeSpan.NanosecondsPerTick;
 

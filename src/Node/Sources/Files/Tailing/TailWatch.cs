@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Wakes a tail when a file has changed, or when the path may name another one.</summary>
+/// <summary>Wakes a tail when one of its files has changed, or when its path may refer to another file.</summary>
 internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposable
 {
     private readonly string _folder = Path.GetDirectoryName(path) ?? "/";
@@ -14,12 +14,12 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
     private IDisposable[] _linkWatches = [];
     private bool _hasLinkMoved;
     private readonly Backoff _polls = new(setting.Polling.MinPollFrequency, setting.Polling.MaxPollFrequency);
-    private int _quietPolls = 1; // in a row, and the next one
+    private int _quietPolls = 1; // consecutive idle polls, including the next
     private long _checkedAt;
     private bool _hasRead;
     private bool _mayHaveChanged = true;
 
-    /// <summary>The path may name another file than at the last check.</summary>
+    /// <summary>Whether the path may refer to another file than at the last check.</summary>
     public bool MayHaveChanged
     {
         get => Volatile.Read(ref _mayHaveChanged);
@@ -29,7 +29,7 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
     public void Pulse() => _wake.Pulse();
 
     /// <summary>Called by inotify's thread.</summary>
-    /// <returns>False: it is too early to read more.</returns>
+    /// <returns>False if the tail was not woken, because it is too early for the next read.</returns>
     public bool OnChange(FileChange change)
     {
         if (change == FileChange.Name) MayHaveChanged = true;
@@ -45,10 +45,10 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
         _gap.Add(bytes);
     }
 
-    /// <summary>Whether lines were read since the last call. Any thread.</summary>
+    /// <summary>Whether lines were read since the last call. Thread-safe.</summary>
     public bool TakeHasRead() => Interlocked.Exchange(ref _hasRead, false);
 
-    /// <summary>Completes at the next change, or when the time is over.</summary>
+    /// <summary>Completes at the next change, or after the timeout.</summary>
     public ValueTask WaitAsync(TimeSpan limit)
     {
         _gap.End();
@@ -56,11 +56,12 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
     }
 
     /// <summary>How long a change can stay unnoticed.</summary>
-    /// <param name="areFilesWatched">By inotify, all that are open.</param>
+    /// <param name="areFilesWatched">Whether inotify watches all open files.</param>
     public TimeSpan GetPeriod(bool areFilesWatched) =>
         _folderWatch is not null && areFilesWatched ? setting.Timings.Recheck : _polls.Delay(_quietPolls);
 
-    /// <summary>The same; where inotify does not help, the next period is longer.</summary>
+    /// <summary>Like <see cref="GetPeriod"/>, but also backs off the polling interval if inotify is not
+    /// available.</summary>
     public TimeSpan GetNextPeriod(bool areFilesWatched)
     {
         var period = GetPeriod(areFilesWatched);
@@ -70,8 +71,8 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
 
     public bool IsCheckDue(bool areFilesWatched) => MayHaveChanged || IsOver(GetPeriod(areFilesWatched));
 
-    /// <summary>Call this before looking at what the path names.</summary>
-    /// <returns>True when it may have changed; false when only the time has come.</returns>
+    /// <summary>Must be called before checking which file is at the path.</summary>
+    /// <returns>True if an event suggests that the path has changed, and false for a periodic check.</returns>
     public bool BeginCheck()
     {
         var mayHaveChanged = Interlocked.Exchange(ref _mayHaveChanged, false);
@@ -81,8 +82,9 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
         return mayHaveChanged;
     }
 
-    /// <summary>Watches the name that the path links to: a new file appears there, and the link stays.</summary>
-    /// <param name="target">Null: the path is no link.</param>
+    /// <summary>Watches the path's symlink target, because a rotation replaces the target without touching the
+    /// link.</summary>
+    /// <param name="target">Null if the path is not a link.</param>
     public void WatchTarget(string? target)
     {
         var before = _targetWatch;
@@ -91,7 +93,7 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
         before?.Dispose();
     }
 
-    /// <summary>Something was read: begins with the shortest period again.</summary>
+    /// <summary>Resets the polling interval to its minimum. Called after lines were read.</summary>
     public void PollOften() => _quietPolls = 1;
 
     public void Dispose()
@@ -106,7 +108,7 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
 
     private void RenewFolderWatch()
     {
-        // The folder may be another one by now.
+        // The folder may have been replaced.
         var before = _folderWatch;
         _folderWatch = setting.Watches.TryWatch(_folder, Path.GetFileName(path), change => OnChange(change), before);
         if (_folderWatch == before) return;

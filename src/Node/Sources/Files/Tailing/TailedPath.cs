@@ -9,7 +9,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>A path that is tailed: what its component asks of it, and what it shows.</summary>
+/// <summary>The shared state of one tailed path: requests from its component, and the status and faults that it
+/// reports.</summary>
 internal sealed class TailedPath
 {
     private readonly int _slot;
@@ -28,7 +29,7 @@ internal sealed class TailedPath
     private long _passed, _unread, _deleted;
     private ClosedFile? _reopen;
 
-    /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
+    /// <param name="slot">Distinguishes several tails of one path that have different labels. Usually 0.</param>
     public TailedPath(FileTailSetting setting, string name, int slot, LabelSet labels)
     {
         _slot = slot;
@@ -53,10 +54,11 @@ internal sealed class TailedPath
 
     public FileCounters Counters { get; }
 
-    /// <summary>Its files are compressed.</summary>
+    /// <summary>Whether the component is configured to decompress its files.</summary>
     public bool IsArchive => Setting.Decompression is not null;
 
-    /// <summary>For the admin endpoint. Made when it is asked for: a file is read far more often.</summary>
+    /// <summary>The state for the admin API. It is built on demand, because reads are far more frequent than
+    /// queries.</summary>
     public FileTailState State
     {
         get
@@ -72,16 +74,16 @@ internal sealed class TailedPath
         }
     }
 
-    /// <summary>As in <see cref="FileTailState"/>.</summary>
+    /// <summary>Why the path cannot be read, or null if it can.</summary>
     public Fault? Problem { get; private set; }
 
-    /// <summary>As in <see cref="FileTailState"/>.</summary>
+    /// <summary>A warning about a path that is readable, such as a wrong encoding. Null if there is none.</summary>
     public Fault? Hint { get; private set; }
 
     /// <summary>Why lines may be missing, and what to do. Null if there is no recent doubt.</summary>
     public Fault? Doubt => _doubt is var (fault, at) && !IsOver(Setting.Timings.DoubtHint, at) ? fault : null;
 
-    /// <summary>Names lines that were recently skipped on weak evidence. Null if there are none. Any thread.</summary>
+    /// <summary>A note about lines that were recently skipped on weak evidence, or null. Thread-safe.</summary>
     public Fault? SkipNote
     {
         get
@@ -92,7 +94,7 @@ internal sealed class TailedPath
         }
     }
 
-    /// <summary>Names an excluded file that was recently left unread. Null if there is none. Any thread.</summary>
+    /// <summary>A note about an excluded file that was recently left unread, or null. Thread-safe.</summary>
     public Fault? ExclusionNote
     {
         get
@@ -103,7 +105,7 @@ internal sealed class TailedPath
         }
     }
 
-    /// <summary>The last search for its files failed, and has to be repeated.</summary>
+    /// <summary>Whether the last search for the path's files failed, and has to be repeated.</summary>
     public bool HasObstacle => _obstacle is not null;
 
     /// <summary>Null if the reader has caught up.</summary>
@@ -123,7 +125,7 @@ internal sealed class TailedPath
         set => Volatile.Write(ref _deleted, value);
     }
 
-    /// <summary>When a read last succeeded, in Unix nanoseconds; 0: never.</summary>
+    /// <summary>When a read last succeeded, in Unix nanoseconds, or 0 if none has.</summary>
     public long ReadAt { get; private set; }
 
     public HangWatch Hangs { get; }
@@ -133,17 +135,18 @@ internal sealed class TailedPath
     public LabelSet Labels
     {
         get => Volatile.Read(ref _labels);
-        set => Volatile.Write(ref _labels, value); // from the next batch on
+        set => Volatile.Write(ref _labels, value); // applies from the next batch on
     }
 
-    /// <summary>The path is no target any more: what is open is read to its end, and nothing else is opened.</summary>
+    /// <summary>Whether the path is no longer a target. Open files are then read to their end, and no new file at the
+    /// path is opened.</summary>
     public bool IsRetiring
     {
         get => Volatile.Read(ref _isRetiring);
         set => Volatile.Write(ref _isRetiring, value);
     }
 
-    /// <summary>An operator waits for <see cref="TakeRestart"/>.</summary>
+    /// <summary>Whether an operator's request to move the read position is pending.</summary>
     public bool IsRestartAsked => _restart != FileRestart.None;
 
     public void AskRestart(FileRestart where) => _restart = where;
@@ -158,16 +161,16 @@ internal sealed class TailedPath
 
     public bool IsOver(TimeSpan period, long since) => Setting.Time.GetElapsedTime(since) >= period;
 
-    /// <param name="newest">Null: no file is open.</param>
-    /// <param name="size">Of that file.</param>
-    /// <param name="position">After the last line that was handed on.</param>
-    /// <param name="pending">Older files that are still open.</param>
+    /// <param name="newest">The newest open file, or null if there is none.</param>
+    /// <param name="size">The size of the newest file.</param>
+    /// <param name="position">The offset after the last line that was sent.</param>
+    /// <param name="pending">The number of older files that are still open.</param>
     public void Show(OpenedFile? newest, long size, long position, int pending)
     {
         lock (_showing) _progress = newest is null ? default : (newest.Identity.Inode, position, size, pending);
         if (newest is null) return;
         Counters.FileBytes.Set(size);
-        // Also where nothing was read since the start: alerts take the difference of the two for lag.
+        // Set even if nothing was read since the start, because alerts compute lag from the two gauges.
         Counters.ReadBytes.Set(position);
     }
 
@@ -187,7 +190,7 @@ internal sealed class TailedPath
         Report(_problem);
     }
 
-    /// <summary>The file is read to its end, and closed.</summary>
+    /// <summary>Shows the state of a file that was read to its end and closed.</summary>
     public void ShowFinished(in ReadPart read)
     {
         lock (_showing) _progress = (read.Place.Identity.Inode, read.Offset, read.Offset, 0);
@@ -201,14 +204,14 @@ internal sealed class TailedPath
         Setting.ProblemChanged.Pulse();
     }
 
-    /// <param name="damage">Why the compressed file cannot be read to its end; null: it can.</param>
+    /// <param name="damage">Why the compressed file cannot be read to its end, or null to clear the fault.</param>
     public void ReportDamage(FaultKind? damage)
     {
         _damage = damage?.Create();
         Report(_problem);
     }
 
-    /// <param name="obstacle">Why a search for its files failed; null: it succeeded.</param>
+    /// <param name="obstacle">Why a search for the path's files failed, or null if it succeeded.</param>
     public void ReportObstacle(Fault? obstacle)
     {
         _obstacle = obstacle;
@@ -228,7 +231,7 @@ internal sealed class TailedPath
     public void ReportSkip(SkipEvidence evidence, long bytes)
     {
         if (evidence is not (SkipEvidence.PreservedTime or SkipEvidence.AscendingDates)) return;
-        // The log outlasts a restart, but needs no line for every fetch.
+        // Log the skip, because the note does not survive a restart, but do not log every repeated fetch.
         if (SkipNote is null)
         {
             Setting.Events.Log.Write(LogSeverity.Info, Setting.Component,
@@ -239,7 +242,7 @@ internal sealed class TailedPath
         _skip = new Skip(bytes, Setting.Time.GetTimestamp());
     }
 
-    /// <param name="file">Gets <see cref="FileVerdict.Excluded"/>.</param>
+    /// <param name="file">The path of a file whose verdict is <see cref="FileVerdict.Excluded"/>.</param>
     public void ReportExcluded(string file)
     {
         if (_withheld?.Path == file) return;
@@ -249,8 +252,9 @@ internal sealed class TailedPath
             new LogField("path", Name), new LogField("excluded", file));
     }
 
-    /// <summary>Reports what <see cref="LossRules"/> decides about a file that cannot be read on.</summary>
-    /// <param name="read">Null if nothing was read from it.</param>
+    /// <summary>Applies <see cref="LossRules"/> to a file in which reading cannot continue, and reports the
+    /// verdict.</summary>
+    /// <param name="read">The part that was read, or null if nothing was.</param>
     public LossVerdict Review(in LossEvidence evidence, ReadPart? read = null)
     {
         var verdict = LossRules.Decide(evidence);
@@ -273,11 +277,11 @@ internal sealed class TailedPath
         return verdict;
     }
 
-    /// <param name="problem">Why the path cannot be read; null: it can.</param>
+    /// <param name="problem">Why the path cannot be read, or null to clear the problem.</param>
     public void Report(Fault? problem)
     {
         _problem = problem;
-        // A file that went with its target is no problem.
+        // A file that disappeared together with its target is not a problem.
         problem = IsRetiring ? null : _obstacle ?? problem ?? _readError ?? _damage;
         if (problem == Problem) return;
         Problem = problem;
@@ -293,26 +297,26 @@ internal sealed class TailedPath
     private sealed record Withheld(string Path, long At);
 }
 
-/// <summary>Where an operator wants a file read on.</summary>
+/// <summary>The position to which an operator wants to move a file's reader.</summary>
 internal enum FileRestart
 {
-    /// <summary>Where it is.</summary>
+    /// <summary>No change was requested.</summary>
     None,
     AtStart,
     AtEnd,
 }
 
 /// <summary>One file of a component, as the admin endpoint shows it.</summary>
-/// <param name="Labels">Of the stream.</param>
-/// <param name="Position">Byte after the last line handed on.</param>
-/// <param name="Size">Bytes of the file.</param>
+/// <param name="Labels">The labels of the file's stream.</param>
+/// <param name="Position">The byte offset after the last line that was sent.</param>
+/// <param name="Size">The size of the file in bytes.</param>
 /// <param name="Pending">Older files of the path that are still open.</param>
-/// <param name="Problem">Why it cannot be read and what to do about it; null when it can.</param>
+/// <param name="Problem">Why the file cannot be read, and the remedy. Null if it can be read.</param>
 public sealed record FileTailState(
     string Path, string Labels, ulong Inode, long Position, long Size, int Pending, string? Problem)
 {
-    /// <summary>It is read, but perhaps not as its user expects: the cause, and what to do. Null: nothing is
-    /// known.</summary>
+    /// <summary>Why the file may not be read as the user expects, and the remedy. Null if there is no such
+    /// hint.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Hint { get; init; }
 

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>The paths that a component reads now, and which files it knows by their positions.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>The paths that a component currently reads, with a lookup of stored positions by file.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class TargetPaths(ISourcePositions positions, string component, FileOwners owners)
 {
     public const string FileNameLabel = "filename";
@@ -24,7 +24,7 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     {
         _rotated = rotated;
         Volatile.Write(ref _paths, paths);
-        _index = null; // for its memory
+        _index = null; // frees its memory
     }
 
     public bool Contains(string path) => Volatile.Read(ref _paths).Contains(path);
@@ -32,12 +32,13 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     /// <summary>Whether there is a position of the file under a path.</summary>
     public bool Knows(string path, FileFacts file) => FindRead(path, file).Any();
 
-    /// <summary>Finds what was read of a file under a path.</summary>
+    /// <summary>Finds the stored positions of a file under a path.</summary>
     public IEnumerable<ReadPart> FindRead(string path, FileFacts file) =>
         PartsOf(file, owners.IsRead(file.Identity, path) ? FindAll(file.Identity) : FindLeft(file.Identity))
             .Where(known => known.Path == path).Select(known => known.Read);
 
-    /// <summary>Finds what was read of a file under a name that is no target now, or another file's.</summary>
+    /// <summary>Finds the stored positions of a file under paths that are no longer targets, or that now refer to
+    /// another file.</summary>
     public IEnumerable<ReadPart> FindMoved(FileFacts file, LogFileSystem disk) => PartsOf(file, FindLeft(file.Identity))
         .Where(known => !Contains(known.Path) || !disk.TryStat(known.Path, out var named, out _)
             || named.Identity != file.Identity)
@@ -46,8 +47,8 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     private IEnumerable<SourcePosition> FindAll(FileIdentity file) =>
         positions.List(component).Where(position => FilePlace.ReadInode(position.Context) == file.Inode);
 
-    /// <summary>The positions in a file that no tail holds, and perhaps others. Thousands of new files ask at once, so
-    /// they share an index: no such position is added until a tail closes a file.</summary>
+    /// <summary>Finds a file's positions, including at least those that no tail holds. Thousands of new files may ask
+    /// at once, so they share an index, which stays valid until a tail closes a file.</summary>
     private IEnumerable<SourcePosition> FindLeft(FileIdentity file)
     {
         var releases = owners.Releases;

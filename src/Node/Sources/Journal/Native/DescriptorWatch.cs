@@ -3,11 +3,11 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Journal.Native;
 
-/// <summary>A thread that wakes a loop when there is something to read on a descriptor, once each time it is
-/// asked.</summary>
+/// <summary>A thread that wakes a loop when a descriptor becomes readable, once for each call of
+/// <see cref="Arm"/>.</summary>
 internal sealed unsafe class DescriptorWatch : IDisposable
 {
-    // After a wake: journald writes several entries in a row, and one look serves all.
+    // Delay before waking the loop. journald writes several entries in a row, and one wakeup serves them all.
     private const int MergeMilliseconds = 5;
 
     private readonly int _descriptor;

@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Journal.Native;
 
-/// <summary>Reads the journal with the library of systemd.</summary>
+/// <summary>Registers <c>loki.source.journal</c>, backed by libsystemd.</summary>
 internal sealed class JournalFeature(AlloyStorage alloy) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal.Native;
 
-/// <summary>systemd's own library, loaded when a journal is first read: nothing else needs it.</summary>
+/// <summary>Bindings to libsystemd. It is loaded when a journal is first read, because nothing else needs it.</summary>
 /// <remarks>Every call returns a negative error number when it fails.</remarks>
 internal sealed unsafe class JournalLibrary
 {
@@ -57,13 +57,13 @@ internal sealed unsafe class JournalLibrary
         SeekTail = (delegate* unmanaged<nint, int>)Function("seek_tail");
         QueryUnique = (delegate* unmanaged<nint, byte*, int>)Function("query_unique");
         EnumerateUnique = (delegate* unmanaged<nint, byte**, nuint*, int>)Function("enumerate_unique");
-        // Since version 246: passes over fields in a compression that the library was built without.
+        // Available since systemd 246. It skips fields whose compression the library does not support.
         EnumerateData = (delegate* unmanaged<nint, byte**, nuint*, int>)(
             NativeLibrary.TryGetExport(library, "sd_journal_enumerate_available_data", out var available)
                 ? available : Function("enumerate_data"));
     }
 
-    /// <exception cref="JournalException">It is not there.</exception>
+    /// <exception cref="JournalException">The library is missing, or lacks a function.</exception>
     public static JournalLibrary Load(string name = Name)
     {
         if (name == Name && Volatile.Read(ref _loaded) is { } loaded) return loaded;

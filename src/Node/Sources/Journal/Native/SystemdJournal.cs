@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal.Native;
 
-/// <summary>A journal read by libsystemd, which maps its files into memory: fields are spans over them.</summary>
+/// <summary>A journal read through libsystemd. Fields are spans over its memory-mapped files.</summary>
 internal sealed class SystemdJournal : IJournal
 {
     private const int LocalOnly = 1;
@@ -46,7 +46,7 @@ internal sealed class SystemdJournal : IJournal
     /// <summary>Its entries are ordered by their numbers, whatever their boots and clocks.</summary>
     private bool IsNumbered { get; init; }
 
-    /// <exception cref="JournalException">It cannot be read, by this user or at all.</exception>
+    /// <exception cref="JournalException">The journal is missing, unreadable, or denied to this user.</exception>
     public static unsafe SystemdJournal Open(JournalSourceOptions options, TimeProvider time)
     {
         var library = JournalLibrary.Load();
@@ -278,7 +278,7 @@ internal sealed class SystemdJournal : IJournal
 
     private static unsafe void Prepare(JournalLibrary library, nint journal, JournalSourceOptions options, string name)
     {
-        // Longer fields are cut, and their memory with them.
+        // Truncate longer fields, which also limits their memory.
         library.SetDataThreshold(journal, JournalLines.FieldBytesMax);
         foreach (var match in JournalMatches.Split(options.Matches))
         {
@@ -289,14 +289,14 @@ internal sealed class SystemdJournal : IJournal
             }
         }
 
-        // From here on no change goes unnoticed.
+        // Requesting the descriptor starts libsystemd's watches, so that no later change is missed.
         var descriptor = library.GetDescriptor(journal);
         if (descriptor >= 0) return;
         throw new JournalException(JournalFaults.Unreadable.Create()
             .With("error", $"{name} cannot be watched: {Text(descriptor)}").With("watch", true));
     }
 
-    /// <returns>"": unknown, as under <c>ProcSubset=pid</c>.</returns>
+    /// <returns>The boot id, or "" if it is unreadable, as under <c>ProcSubset=pid</c>.</returns>
     private static string ReadRunningBoot()
     {
         try
