@@ -63,8 +63,7 @@ internal sealed class PushIntake(
     public PushDigest DigestOf(string tenant, string route, string contentType, ReadOnlySpan<byte> body) =>
         PushDigest.Of(_unanswered.Key, tenant, route, contentType, body);
 
-    /// <summary>Finds the earlier attempt of a retried push: one whose sender was told to retry, or got no response
-    /// before a crash.</summary>
+    /// <summary>Finds an earlier attempt of this push that was told to retry, or unanswered at a crash.</summary>
     /// <returns>Null if the push is not a retry.</returns>
     public ReceivedPush? Join(PushDigest digest)
     {
@@ -178,7 +177,7 @@ internal sealed class PushIntake(
     {
         for (long? releasedAt = null; ;)
         {
-            // Release held lines between pushes too, because the pushes may never reach the stage that holds them.
+            // Release held lines between pushes too: pushes may never reach the stage that holds them.
             var isHolding = _held.IsActive;
             if (isHolding && (releasedAt is not { } at || host.Time.GetElapsedTime(at) >= ReleaseInterval))
             {
@@ -196,8 +195,7 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <summary>Whether no later start will resume the held lines, because the node is leaving or a reload has removed
-    /// the source.</summary>
+    /// <summary>Whether no later start resumes held lines: the node is leaving, or the source was removed.</summary>
     private bool IsLeaving =>
         host.Events.IsLeaving || host.ListConfigured()?.All(component => component.Id != host.Id) == true;
 
