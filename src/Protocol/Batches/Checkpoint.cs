@@ -18,11 +18,11 @@ public readonly record struct SourceKey(string Component, string Key)
     private static int Hash(string? text) => text?.GetHashCode(StringComparison.Ordinal) ?? 0;
 }
 
-/// <summary>A place at which a source can resume.</summary>
-/// <param name="Source">The source that it belongs to.</param>
+/// <summary>A position from which a source can resume reading.</summary>
+/// <param name="Source">The source that the position belongs to.</param>
 /// <param name="Offset">In the unit of the source: bytes of a file, nanoseconds of a container log.</param>
-/// <param name="Context">More that the source needs to find the place, in a format of its own; "" when it needs
-/// nothing.</param>
+/// <param name="Context">Further data that the source needs to resume, in the source's own format. Empty if it needs
+/// none.</param>
 public sealed record SourcePosition(SourceKey Source, long Offset, string Context)
 {
     /// <summary>Encoded entries that stages held at this position, for a source that cannot read them again. Null if
@@ -33,28 +33,29 @@ public sealed record SourcePosition(SourceKey Source, long Offset, string Contex
 /// <summary>Stores the lines that stages hold with the positions of their source.</summary>
 internal interface IHeldLines
 {
-    /// <summary>A checkpoint of the source was abandoned. Called from any thread.</summary>
+    /// <summary>Reports that a checkpoint of the source was abandoned. May be called from any thread.</summary>
     void NoteAbandoned();
 }
 
-/// <summary>Creates checkpoints, and is told when they complete.</summary>
+/// <summary>Creates the checkpoints of sources, and tracks their completion.</summary>
 public interface ICheckpointLedger
 {
     /// <summary>Creates the next checkpoint of a source.</summary>
     Checkpoint Begin(SourcePosition position);
 
-    /// <summary>All holders have released the checkpoint. Called once, from any thread.</summary>
+    /// <summary>Reports that all holders have released the checkpoint. Called once, from any thread.</summary>
     void Complete(Checkpoint checkpoint);
 
-    /// <summary>Lines of the checkpoint were given up before they were sent. The source has to read them
+    /// <summary>Reports that lines of the checkpoint were discarded before they were sent. The source has to read them
     /// again.</summary>
     void Abandon(Checkpoint checkpoint);
 }
 
-/// <summary>A position that becomes durable together with, or after, the last fragment that has its lines.</summary>
-/// <remarks>Every batch and its copies, every open fragment with its lines, and every stage that keeps some of them
-/// hold it once. The last release completes it. Positions of one source become durable in the order of their
-/// creation.</remarks>
+/// <summary>A read position that becomes durable together with, or after, the last fragment that contains its
+/// lines.</summary>
+/// <remarks>A checkpoint is reference-counted. Each batch or copy, each open fragment and each stage that has some of
+/// its lines holds one reference. The last release completes the checkpoint. Positions of one source become durable in
+/// the order of their creation.</remarks>
 public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpointLedger ledger)
 {
     private int _holders = 1;
@@ -65,8 +66,8 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
 
     public SourceKey Source => position.Source;
 
-    /// <summary>Where the source resumes when this is durable: the end of the batch, or earlier while a stage keeps
-    /// lines.</summary>
+    /// <summary>The position from which the source resumes once this checkpoint is durable: the end of the batch, or an
+    /// earlier position while a stage holds lines.</summary>
     public SourcePosition Position
     {
         get
@@ -79,39 +80,45 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <summary>Increases with each checkpoint of the source.</summary>
     public long Sequence { get; } = sequence;
 
-    /// <summary>Batches, open fragments and stages that hold it.</summary>
+    /// <summary>The number of batches, open fragments and stages that hold a reference to this checkpoint.</summary>
     public int Holders => Volatile.Read(ref _holders);
 
-    /// <summary>No batch and no open fragment holds its lines any more.</summary>
+    /// <summary>Whether all references to this checkpoint have been released.</summary>
     public bool IsComplete => Holders == 0;
 
-    /// <summary>Some of its lines have reached a destination. It can only become durable after the others.</summary>
+    /// <summary>Whether some of the checkpoint's lines have reached a destination. The checkpoint can only become
+    /// durable after the other lines have too.</summary>
     public bool IsSent => Volatile.Read(ref _sent) != 0;
 
-    /// <summary>Somebody waits until it is durable. Fragments with its lines are sealed early.</summary>
+    /// <summary>Whether a caller is waiting for this checkpoint to become durable. If so, fragments with its lines are
+    /// sealed early.</summary>
     public bool IsAwaited { get; set; }
 
-    /// <summary>Its lines existed before the source began to follow them, whatever their timestamps say.</summary>
+    /// <summary>Whether the checkpoint's lines existed before the source began to follow them, regardless of their
+    /// timestamps.</summary>
     internal bool HasOldLines { get; set; }
 
-    /// <summary>The <see cref="Entry.Resume"/> of offset 0. Above 0 where stages went on from one file to the next:
-    /// lines of the file before have less.</summary>
+    /// <summary>The <see cref="Entry.Resume"/> value that corresponds to offset 0. It is positive if stages carried
+    /// lines over from the previous file, whose lines have lower values.</summary>
     public long ResumeBase { get; set; }
 
-    /// <summary>Of the file before, while stages keep lines of it. It is held back, completed and given up with this
-    /// one.</summary>
+    /// <summary>The checkpoint of the previous file, while stages hold lines of that file. It is held back, completed
+    /// and abandoned together with this checkpoint.</summary>
     public Checkpoint? Earlier { get; set; }
 
-    /// <summary>A stage keeps lines from before its end.</summary>
+    /// <summary>Whether the position was moved back, because a stage holds lines from before the end of the
+    /// batch.</summary>
     public bool IsHeldBack => Volatile.Read(ref _offset) < position.Offset;
 
-    /// <summary>Null if the source reads held lines again after a restart: see <see cref="HeldBackTo"/>.</summary>
+    /// <summary>The store for lines that stages hold. Null if the source reads such lines again after a restart: see
+    /// <see cref="HeldBackTo"/>.</summary>
     internal IHeldLines? HeldLines { get; set; }
 
-    /// <summary>Its commit stores or erases held lines.</summary>
+    /// <summary>Whether committing this checkpoint stores or erases held lines.</summary>
     internal bool ChangesHeld { get; private set; }
 
-    /// <summary>Notes for the ledger. They are committed with the position. Complete when the checkpoint is.</summary>
+    /// <summary>Notes for the ledger, which are committed with the position. The list is final once the checkpoint is
+    /// complete.</summary>
     public IReadOnlyList<LedgerNote> Notes => _notes ?? [];
 
     /// <summary>Adds a note. Any thread that holds the checkpoint can call it.</summary>
@@ -121,7 +128,7 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
         lock (notes) notes.Add(note);
     }
 
-    /// <summary>Makes room for so many more notes at once.</summary>
+    /// <summary>Reserves capacity for <paramref name="count"/> more notes.</summary>
     internal void ReserveNotes(int count)
     {
         var notes = LazyInitializer.EnsureInitialized(ref _notes, static () => []);
@@ -152,8 +159,8 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
         Earlier?.Release();
     }
 
-    /// <summary>Gives up its lines. It never completes, and its source starts again from the last durable
-    /// position.</summary>
+    /// <summary>Discards the checkpoint's lines. The checkpoint never completes, and its source restarts from the last
+    /// durable position.</summary>
     public void Abandon()
     {
         ledger.Abandon(this);
@@ -187,7 +194,8 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     public Checkpoint NextReleased() =>
         Next(--_keepers == 0 ? position : Position, Earlier is { IsHeldBack: true } ? Earlier.NextReleased() : null);
 
-    /// <summary>Makes this the checkpoint of the first part of its batch: it passes no line of the rest.</summary>
+    /// <summary>Makes this the checkpoint of the first part of a split batch, by moving its position back before every
+    /// entry of <paramref name="rest"/>.</summary>
     /// <returns>This checkpoint.</returns>
     internal Checkpoint HoldBackRest(ReadOnlySpan<Entry> rest)
     {

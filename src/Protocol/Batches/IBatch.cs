@@ -1,31 +1,33 @@
 namespace Weir.Protocol.Batches;
 
-/// <summary>What moves between actors inside a node, whatever it carries.</summary>
-/// <remarks>One owner: posting hands it over, the last owner disposes.</remarks>
+/// <summary>A unit of log entries, samples or other records that moves between the components of a node.</summary>
+/// <remarks>A batch has one owner at a time. Passing it on transfers ownership, and the last owner disposes
+/// it.</remarks>
 public interface IBatch : IDisposable
 {
-    /// <summary>Log entries, or samples.</summary>
+    /// <summary>The number of log entries or samples.</summary>
     int Count { get; }
 
-    /// <summary>Rented memory in bytes, used or not: what a gate admits.</summary>
+    /// <summary>The rented memory in bytes, whether used or not. Memory limits are charged this size.</summary>
     int BytesHeld { get; }
 
-    /// <summary>The position that this batch covers; null where the source keeps none.</summary>
-    /// <remarks>The batch holds it once and releases it when disposed.</remarks>
+    /// <summary>The read position that this batch covers. Null if the source keeps no position.</summary>
+    /// <remarks>The batch holds one reference to the checkpoint, and releases it when disposed.</remarks>
     Checkpoint? Checkpoint { get; set; }
 
-    /// <summary>Told when this batch is given up; null where its source reads it again, or its sender learns of
-    /// it.</summary>
+    /// <summary>Counts the lines if this batch is discarded. Null if the source reads them again, or the sender is told
+    /// of the failure.</summary>
     ILossCounter? Losses { get; set; }
 
-    /// <summary>As what the ledger counts it where it comes to a destination: <see cref="LedgerOutcome.Read"/>, or a
-    /// word for copies.</summary>
+    /// <summary>The outcome under which the ledger counts this batch at a destination:
+    /// <see cref="LedgerOutcome.Read"/>, or <see cref="LedgerOutcome.Again"/> for a copy.</summary>
     string Arrival { get; set; }
 
-    /// <summary>The component that read it; "" where nobody knows.</summary>
+    /// <summary>The id of the component that read the batch. Empty if it is unknown.</summary>
     string Source => Checkpoint?.Source.Component ?? Losses?.Source ?? "";
 
-    /// <summary>Gives its place to a batch of another kind that was made of it, and disposes this one.</summary>
+    /// <summary>Transfers the checkpoint, loss counter and arrival to a batch that was converted from this one, and
+    /// disposes this batch.</summary>
     void HandOver(IBatch made)
     {
         (made.Checkpoint, made.Losses, made.Arrival) = (Checkpoint, Losses, Arrival);
@@ -37,6 +39,7 @@ public interface IBatch : IDisposable
 /// <summary>A batch that can be handed to several receivers.</summary>
 public interface IBatch<out TSelf> : IBatch
 {
-    /// <summary>A batch of its own with the same content and, held once more, the same checkpoint.</summary>
+    /// <summary>Creates an independent batch with the same content. The copy holds another reference to the same
+    /// checkpoint.</summary>
     TSelf Copy();
 }

@@ -3,9 +3,9 @@ namespace Weir.Protocol.Batches;
 /// <summary>Counts lines that a source has given up and that cannot be read again.</summary>
 public interface ILossCounter
 {
-    /// <summary>The id of its component.</summary>
+    /// <summary>The id of the source component.</summary>
     string Source { get; }
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Counts lines as lost. May be called from any thread.</summary>
     void GiveUp(int lines);
 }

@@ -11,14 +11,14 @@ internal readonly ref struct WrittenLabels(ReadOnlySpan<Label> labels, ReadOnlyS
     public ReadOnlySpan<byte> Fields { get; } = fields;
 }
 
-/// <summary>The labels of a series as remote write sends them: fields of a <c>TimeSeries</c>.</summary>
+/// <summary>Encodes the labels of a series for remote write, as fields of a <c>TimeSeries</c>.</summary>
 internal static class LabelFields
 {
     public const int LabelsField = 1;
     public const int NameField = 1;
     public const int ValueField = 2;
 
-    /// <summary>The largest length that takes one byte.</summary>
+    /// <summary>The largest length that is encoded as a one-byte varint.</summary>
     private const int ShortLengthMax = 127;
 
     public static int Measure(ReadOnlySpan<Label> labels)
@@ -30,8 +30,9 @@ internal static class LabelFields
     }
 
     /// <summary>Writes labels as fields of a series, in the order given.</summary>
-    /// <param name="fields">At least <see cref="Measure"/>.</param>
-    /// <param name="previous">Neighbouring series mostly differ in one label, and the others are copied.</param>
+    /// <param name="fields">The output buffer, with at least the size that <see cref="Measure"/> returns.</param>
+    /// <param name="previous">The labels of the previous series. Neighbouring series mostly differ in one label, so the
+    /// other labels are copied from here.</param>
     /// <returns>Bytes written.</returns>
     public static int Write(ReadOnlySpan<Label> labels, Span<byte> fields, WrittenLabels previous = default)
     {

@@ -3,15 +3,15 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Protocol.Batches;
 
-/// <summary>Recursive descent over <c>{name="value", …}</c>; one use a text.</summary>
+/// <summary>A recursive descent parser for <c>{name="value", …}</c>. Each instance parses one text.</summary>
 internal ref struct LabelParser(ReadOnlySpan<byte> text)
 {
     private readonly ReadOnlySpan<byte> _text = text;
 
-    /// <summary>Byte at which the parser stands: the fault, when there is one.</summary>
+    /// <summary>The offset of the current byte. After an error, this is the position of the error.</summary>
     public int Position { get; private set; }
 
-    /// <returns>What is wrong, or "".</returns>
+    /// <returns>An error message, or "" on success.</returns>
     public string Parse(List<Label> labels)
     {
         SkipSpace();
@@ -98,7 +98,7 @@ internal ref struct LabelParser(ReadOnlySpan<byte> text)
         return "unterminated value";
     }
 
-    /// <summary>Go's escapes. None yields more bytes than it takes.</summary>
+    /// <summary>Parses one of Go's escape sequences. The result is never longer than the sequence.</summary>
     private bool TryParseEscape(byte quote, Span<byte> bytes, out int written)
     {
         written = 1;

@@ -7,16 +7,17 @@ namespace Weir.Protocol.Batches;
 public readonly record struct Label(string Name, string Value);
 
 /// <summary>An immutable set of labels, sorted by name, each name once. It identifies a stream of a tenant.</summary>
-/// <remarks>Only <see cref="LabelSets"/> creates it, so equal sets are nearly always the same object. Those of
-/// scraped series, or after the table was cleared, may be two objects: <see cref="Equals(LabelSet)"/> compares their
-/// content.</remarks>
+/// <remarks>Only <see cref="LabelSets"/> creates instances, so equal sets are nearly always the same object. Equal sets
+/// may be separate objects for scraped series, or after the table was cleared: <see cref="Equals(LabelSet)"/> compares
+/// their content.</remarks>
 public sealed class LabelSet : IEquatable<LabelSet>
 {
     /// <summary>Labels with this prefix are not sent. Relabelling, tenants and discovery use them.</summary>
     public const string HiddenPrefix = "__";
 
     [ThreadStatic]
-    private static ArrayBufferWriter<byte>? _text; // a label with many values has many streams rendered
+    // reused, because a label with many values means many streams to render
+    private static ArrayBufferWriter<byte>? _text;
 
     private readonly Label[] _labels;
     private byte[]? _stream;
@@ -29,7 +30,7 @@ public sealed class LabelSet : IEquatable<LabelSet>
         Hash = hash;
     }
 
-    /// <summary>Sorted by name, ordinal.</summary>
+    /// <summary>The labels, sorted by name in ordinal order.</summary>
     public ReadOnlySpan<Label> Labels => _labels;
 
     public int Count => _labels.Length;
@@ -41,11 +42,12 @@ public sealed class LabelSet : IEquatable<LabelSet>
     /// <summary>The stream as Loki names it, <c>{a="b", c="d"}</c> in UTF-8, without hidden labels.</summary>
     public ReadOnlySpan<byte> Stream => _stream ??= RenderStream();
 
-    /// <summary>The name of the stream, for callers that keep it.</summary>
+    /// <summary><see cref="Stream"/> as memory, for callers that keep it.</summary>
     public ReadOnlyMemory<byte> StreamMemory => _stream ??= RenderStream();
 
-    /// <summary>The series as remote write names it: all labels as fields of a <c>TimeSeries</c>.</summary>
-    /// <remarks>Delivery does not use it: the kept copy would be a third of a scraped series' memory.</remarks>
+    /// <summary>The series in the encoding of remote write: all labels as fields of a <c>TimeSeries</c>.</summary>
+    /// <remarks>Delivery does not use this property, because the cached bytes would be a third of a scraped series'
+    /// memory.</remarks>
     public ReadOnlySpan<byte> Series => _series ??= RenderSeries();
 
     /// <summary>The length of <see cref="Series"/>.</summary>

@@ -2,9 +2,9 @@ using System.Runtime.CompilerServices;
 
 namespace Weir.Protocol.Batches;
 
-/// <summary>What was computed for each label set. Lines mostly alternate among a few sets, which are found without the
-/// calls of a dictionary.</summary>
-/// <param name="countMax">At one more, all are forgotten.</param>
+/// <summary>Caches a computed value for each label set. Lines mostly alternate among a few sets, which are found
+/// without a dictionary lookup.</summary>
+/// <param name="countMax">The maximum number of sets. Adding one more clears the cache.</param>
 internal sealed class LabelSetCache<T>(int countMax) where T : class
 {
     private const int Places = 32;

@@ -2,15 +2,15 @@ using System.Numerics;
 
 namespace Weir.Protocol.Batches;
 
-/// <summary>What is known of label sets. A source sends its series in the same order each time, so the set that came
-/// next before is tried first, without a hash.</summary>
-/// <remarks>One user at a time. The user bounds it.</remarks>
+/// <summary>Maps label sets to values. A source sends its series in the same order each time, so a lookup first tries
+/// the set that followed the previous one, without hashing.</summary>
+/// <remarks>Not thread-safe. The caller must limit the size of the table.</remarks>
 public sealed class LabelSetTable<TValue>
 {
     private const int SizeAtFirst = 16;
 
     private Known[] _known = [];
-    private int[] _buckets = []; // the place after that of the first set with the bucket; 0: none
+    private int[] _buckets = []; // 1 + the index of each bucket's first set; 0 if the bucket is empty
     private int _expected;
     private int _ended;
 
@@ -34,7 +34,7 @@ public sealed class LabelSetTable<TValue>
         return true;
     }
 
-    /// <param name="labels">Not in the table.</param>
+    /// <param name="labels">A set that is not in the table yet.</param>
     public void Add(LabelSet labels, TValue value)
     {
         if (Count == _known.Length) Grow();
@@ -74,6 +74,6 @@ public sealed class LabelSetTable<TValue>
         }
     }
 
-    /// <param name="Next">The place after that of the next set with the same bucket; 0: none.</param>
+    /// <param name="Next">1 + the index of the next set in the same bucket, or 0 if there is none.</param>
     private readonly record struct Known(LabelSet Labels, TValue Value, int Next);
 }

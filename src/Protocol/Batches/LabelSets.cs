@@ -3,14 +3,15 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Protocol.Batches;
 
-/// <summary>The table of label sets of a process: the same labels give the same object.</summary>
+/// <summary>Interns the label sets of a process, so that the same labels give the same object.</summary>
 /// <remarks>
 /// Safe from any thread. The table keeps no set alive, so the labels of a finished pod or series take no memory.
 /// Past <see cref="SetsMax"/> it is emptied; sets in use stay valid and compare by content.
 /// </remarks>
 public sealed class LabelSets
 {
-    /// <summary>Sets known at the most: Loki allows a tenant 5,000 streams by default.</summary>
+    /// <summary>The maximum number of interned sets. For comparison, Loki allows a tenant 5,000 streams by
+    /// default.</summary>
     public const int SetsMax = 32_768;
 
     private const int PrunedFrom = 1024;
@@ -27,15 +28,15 @@ public sealed class LabelSets
 
     public LabelSet Empty { get; private set; }
 
-    /// <param name="labels">In any order; of a name that occurs twice the last value wins. Values may be empty strings:
-    /// those labels are left out, as Prometheus does.</param>
+    /// <param name="labels">The labels, in any order. If a name occurs twice, the last value wins. Labels with an empty
+    /// value are left out, as in Prometheus.</param>
     public LabelSet Of(ReadOnlySpan<Label> labels) => Intern(Normalize(labels));
 
     public LabelSet Of(IEnumerable<KeyValuePair<string, string>> labels) =>
         Of(labels.Select(pair => new Label(pair.Key, pair.Value)).ToArray());
 
-    /// <summary>The set with this label set, or removed when the value is empty. Costs a copy: cache
-    /// transitions.</summary>
+    /// <summary>Returns the set with one label added or replaced, or removed if the value is empty. This copies the
+    /// labels, so callers should cache the result.</summary>
     public LabelSet With(LabelSet set, string name, string value)
     {
         var labels = set.Labels;
@@ -72,7 +73,7 @@ public sealed class LabelSets
         return sorted;
     }
 
-    /// <summary>Stable, so that "the last one wins" holds for equal names.</summary>
+    /// <summary>A stable sort, so that the last of several values for a name wins.</summary>
     private static void SortByName(Label[] labels)
     {
         const int InsertedMax = 32; // insertion allocates nothing, but takes quadratic time
@@ -130,7 +131,8 @@ public sealed class LabelSets
         _pruneAt = Math.Clamp(_count + _count / 4, PrunedFrom, SetsMax);
     }
 
-    /// <summary>Targets of one kind expose the same names and values, which need one copy.</summary>
+    /// <summary>Deduplicates a short string. Targets of one kind expose the same label names and values, which then
+    /// need only one copy.</summary>
     private string Share(string text)
     {
         if (text.Length > SharedLengthMax) return text;
@@ -139,8 +141,8 @@ public sealed class LabelSets
         return shared == text ? shared : slot = text;
     }
 
-    /// <summary>FNV-1a over UTF-16 units with a separator that no label holds, then a final mix; stable for
-    /// good.</summary>
+    /// <summary>Computes FNV-1a over UTF-16 units, with a separator that no label contains, and then mixes the bits.
+    /// The result must never change between versions.</summary>
     private static ulong HashOf(Label[] labels)
     {
         var hash = Fnv1a.Start;

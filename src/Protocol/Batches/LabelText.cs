@@ -3,18 +3,19 @@ using System.Text;
 
 namespace Weir.Protocol.Batches;
 
-/// <summary>The name of a stream as Loki writes it: <c>{a="b", c="d"}</c>, values quoted as in Go.</summary>
+/// <summary>Writes and parses the name of a stream in Loki's format: <c>{a="b", c="d"}</c>, with values quoted as in
+/// Go.</summary>
 public static class LabelText
 {
-    /// <summary>Longest text read: 64 KiB. Loki's own limits (15 labels of 3 KiB) allow 45 KiB.</summary>
+    /// <summary>The longest text that is parsed: 64 KiB. Loki's own limits (15 labels of 3 KiB) allow 45 KiB.</summary>
     public const int TextBytesMax = 64 * 1024;
 
-    /// <summary>Most labels read from one text.</summary>
+    /// <summary>The maximum number of labels that are parsed from one text.</summary>
     public const int LabelsMax = 256;
 
     private const string Hexadecimal = "0123456789abcdef";
 
-    /// <summary>What stands in quotes as it is, and nearly all there is.</summary>
+    /// <summary>The ASCII characters that need no escaping inside quotes. Nearly all values have only these.</summary>
     private static readonly SearchValues<char> Plain = SearchValues.Create(
         [.. Enumerable.Range(' ', '~' - ' ' + 1).Select(unit => (char)unit).Where(unit => unit is not ('"' or '\\'))]);
 
@@ -22,10 +23,8 @@ public static class LabelText
     private const int LineSeparator = 0x2028;
     private const int ParagraphSeparator = 0x2029;
 
-    /// <summary>
-    /// Writes labels in the order given: sorted by name wherever a stream's identity depends on it. A name that Loki
-    /// does not take stands in quotes, as Prometheus writes it.
-    /// </summary>
+    /// <summary>Writes labels in the order given. The caller must sort them by name if a stream's identity depends on
+    /// the text. A name that is invalid in Loki is quoted, as in Prometheus.</summary>
     public static void Write(ReadOnlySpan<Label> labels, IBufferWriter<byte> text)
     {
         text.Write("{"u8);
@@ -41,7 +40,7 @@ public static class LabelText
         text.Write("}"u8);
     }
 
-    /// <summary>Writes a value in double quotes, escaped as Go reads it back.</summary>
+    /// <summary>Writes a value in double quotes, with Go's escape sequences.</summary>
     public static void WriteQuoted(ReadOnlySpan<char> value, IBufferWriter<byte> text)
     {
         text.Write("\""u8);
@@ -70,7 +69,8 @@ public static class LabelText
         text.Write("\""u8);
     }
 
-    /// <summary>Whether a name is one that Loki takes: letters, digits and underscores, no digit first.</summary>
+    /// <summary>Whether a label name is valid in Loki: letters, digits and underscores, not starting with a
+    /// digit.</summary>
     public static bool IsName(ReadOnlySpan<byte> name)
     {
         foreach (var character in name)
@@ -92,9 +92,9 @@ public static class LabelText
         return !name.IsEmpty && !char.IsAsciiDigit(name[0]);
     }
 
-    /// <summary>Reads the labels of a text in its own order.</summary>
-    /// <param name="labels">Emptied first; holds what was read before a fault.</param>
-    /// <param name="fault">What is wrong and at which byte, "" when all was read.</param>
+    /// <summary>Parses the labels of a text, in the order in which they appear.</summary>
+    /// <param name="labels">Cleared first. After an error, it has the labels that were parsed before the error.</param>
+    /// <param name="fault">The error message with its byte offset, or "" on success.</param>
     /// <returns>False when the text is malformed, names a label twice, or is above a limit.</returns>
     public static bool TryParse(ReadOnlySpan<byte> text, List<Label> labels, out string fault)
     {

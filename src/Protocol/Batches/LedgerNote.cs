@@ -1,48 +1,49 @@
 namespace Weir.Protocol.Batches;
 
-/// <summary>What became of lines, or samples, of a source. The ledger adds it to the hour of the commit that takes
-/// it.</summary>
-/// <param name="Source">The component that read them.</param>
-/// <param name="Destination">Where their way ended: a destination, or the component that dropped them.</param>
-/// <param name="Tenant">"" where they name none.</param>
-/// <param name="Outcome">A word of <see cref="LedgerOutcome"/>.</param>
-/// <param name="Bytes">Of the lines alone; of samples, as encoded.</param>
+/// <summary>Records the outcome for some lines or samples of a source. The ledger counts the note in the hour in which
+/// it is committed.</summary>
+/// <param name="Source">The component that read the lines.</param>
+/// <param name="Destination">The destination of the lines, or the component that dropped them.</param>
+/// <param name="Tenant">Empty if the lines have no tenant.</param>
+/// <param name="Outcome">One of the values of <see cref="LedgerOutcome"/>.</param>
+/// <param name="Bytes">For lines, the size of their text only. For samples, their encoded size.</param>
 public readonly record struct LedgerNote(
     string Source, string Destination, string Tenant, string Outcome, long Lines, long Bytes);
 
-/// <summary>The words for what became of lines.</summary>
+/// <summary>The outcomes under which the ledger counts lines.</summary>
 public static class LedgerOutcome
 {
-    /// <summary>They came from the source.</summary>
+    /// <summary>The lines were read from the source.</summary>
     public const string Read = "read";
 
-    /// <summary>They came here too: they are counted as read at another destination.</summary>
+    /// <summary>The lines are a copy for this destination, and are counted as read at another destination.</summary>
     public const string Again = "again";
 
-    /// <summary>They are owed to a further endpoint of the destination.</summary>
+    /// <summary>The lines must also be delivered to a further endpoint of the destination.</summary>
     public const string Copied = "copied";
 
-    /// <summary>The endpoint has them.</summary>
+    /// <summary>The endpoint has accepted the lines.</summary>
     public const string Delivered = "delivered";
 
-    /// <summary>They also count as delivered, but the endpoint's answer does not prove it.</summary>
+    /// <summary>The lines also count as delivered, but the endpoint's response does not prove it.</summary>
     internal const string Unverified = "unverified";
 
-    /// <summary>The broker has them.</summary>
+    /// <summary>The broker has accepted the lines.</summary>
     public const string HandedOver = "handed over";
 
-    /// <summary>An operator removed them, or dead letters had no room.</summary>
+    /// <summary>An operator removed the lines, or there was no room for them among the dead letters.</summary>
     public const string Discarded = "discarded";
 
-    /// <summary>The spool holds them.</summary>
+    /// <summary>The lines are in the spool.</summary>
     public const string Waiting = "waiting";
 
-    /// <summary>The endpoint refused them for good; they are kept.</summary>
+    /// <summary>The endpoint permanently rejected the lines, and they are kept as dead letters.</summary>
     public const string DeadLetter = "dead letter";
 
-    /// <summary>Before the reason for which a rule dropped them.</summary>
+    /// <summary>The prefix of the outcome for lines that a rule dropped. The reason follows it.</summary>
     public const string DroppedPrefix = "dropped: ";
 
-    /// <summary>Before the reason for which they found no place: their source cannot read them again.</summary>
+    /// <summary>The prefix of the outcome for lines that could not be stored, and that their source cannot read again.
+    /// The reason follows it.</summary>
     public const string MissedPrefix = "missed: ";
 }

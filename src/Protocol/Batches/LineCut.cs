@@ -1,11 +1,11 @@
 namespace Weir.Protocol.Batches;
 
-/// <summary>Where a line that is too long for one entry is cut.</summary>
+/// <summary>Finds the position at which to split a line that is too long for one entry.</summary>
 public static class LineCut
 {
     /// <param name="text">UTF-8, or bytes of any kind.</param>
-    /// <returns>The most bytes that make no more than <paramref name="bytesMax"/> and cut no character; one at the
-    /// least.</returns>
+    /// <returns>The length of the longest prefix that fits into <paramref name="bytesMax"/> and splits no UTF-8
+    /// character. At least 1, unless the text is empty.</returns>
     public static int At(ReadOnlySpan<byte> text, int bytesMax)
     {
         if (text.Length <= bytesMax) return text.Length;

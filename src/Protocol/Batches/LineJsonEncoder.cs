@@ -30,7 +30,7 @@ internal sealed class LineJsonEncoder : JavaScriptEncoder
         int unicodeScalar, char* buffer, int bufferLength, out int numberOfCharactersWritten) =>
         Relaxed.TryEncodeUnicodeScalar(unicodeScalar, buffer, bufferLength, out numberOfCharactersWritten);
 
-    // Both agree on ASCII, and the base class makes a virtual call for each character.
+    // Both encoders give the same result for ASCII, and the base class makes a virtual call for each character.
     public override OperationStatus EncodeUtf8(
         ReadOnlySpan<byte> utf8Source, Span<byte> utf8Destination, out int bytesConsumed, out int bytesWritten,
         bool isFinalBlock = true) => Ascii.IsValid(utf8Source)

@@ -24,7 +24,7 @@ public struct Entry
     public int MetadataStart;
     public int MetadataLength;
 
-    /// <summary>A container wrote it to its standard error, whatever its labels say.</summary>
+    /// <summary>Whether a container wrote the line to its standard error, regardless of the labels.</summary>
     internal bool IsStderr;
 }
 
@@ -78,8 +78,8 @@ public sealed class LogBatch : IBatch<LogBatch>
 
     public ReadOnlySpan<byte> Metadata(in Entry entry) => _bytes.AsSpan(entry.MetadataStart, entry.MetadataLength);
 
-    /// <summary>Free memory after the used part, at least <paramref name="bytes"/>. <see cref="Advance"/> keeps what
-    /// was written to it.</summary>
+    /// <summary>Returns the free memory after the used part, at least <paramref name="bytes"/> long. Call
+    /// <see cref="Advance"/> to keep the bytes that were written to it.</summary>
     /// <remarks>The arena may move: earlier spans become invalid, offsets stay valid.</remarks>
     public Memory<byte> Reserve(int bytes)
     {
@@ -97,7 +97,7 @@ public sealed class LogBatch : IBatch<LogBatch>
     }
 
     /// <summary>Copies bytes into the arena. They may lie in the arena itself.</summary>
-    /// <returns>Their offset.</returns>
+    /// <returns>The offset of the copy in the arena.</returns>
     public int Append(ReadOnlySpan<byte> bytes)
     {
         if (_bytes.Length - _used < bytes.Length)
@@ -203,7 +203,7 @@ public sealed class LogBatch : IBatch<LogBatch>
         Checkpoint = null;
     }
 
-    /// <returns>The old arena, for the caller to return.</returns>
+    /// <returns>The old arena, which the caller must return to the pool.</returns>
     private byte[] Grow(int bytes)
     {
         Debug.Assert(_bytes.Length > 0, "used after its last owner disposed it");

@@ -9,30 +9,31 @@ public struct Sample
     /// <summary>Milliseconds since the Unix epoch.</summary>
     public long Timestamp;
 
-    /// <summary>Unused where the sample is a native histogram.</summary>
+    /// <summary>Unused if the sample is a native histogram.</summary>
     public double Value;
 
-    /// <summary>The series, its name as <c>__name__</c>.</summary>
+    /// <summary>The labels of the series, with the metric name in <c>__name__</c>.</summary>
     public LabelSet Labels;
 
-    /// <summary>A native histogram instead of the value, then exemplars, already in the wire form of TimeSeries' fields
-    /// 4 and 3; empty when the length is 0.</summary>
+    /// <summary>The offset of the sample's native histogram and exemplars, in that order, encoded as fields 4 and 3 of
+    /// <c>TimeSeries</c>. There are none if <see cref="WireLength"/> is 0.</summary>
     public int WireStart;
     public int WireLength;
 
-    /// <summary>The sample is the native histogram in its wire form and has no value of its own.</summary>
+    /// <summary>Whether the sample is a native histogram, which is stored in encoded form. <see cref="Value"/> is then
+    /// unused.</summary>
     public bool IsHistogram;
 
-    /// <summary>Exemplars that come without a sample, as Prometheus sends them; there is no value.</summary>
+    /// <summary>Whether this entry has only exemplars and no value. Prometheus sends exemplars in this way.</summary>
     public bool IsExemplar;
 
-    /// <summary>There is a value.</summary>
+    /// <summary>Whether <see cref="Value"/> is used.</summary>
     public readonly bool HasValue => !IsHistogram && !IsExemplar;
 }
 
-/// <summary>Samples of many series: what moves between actors inside a node, as <see cref="LogBatch"/> does for
-/// lines.</summary>
-/// <remarks>One owner: posting hands it over, the last owner disposes. Not for use from two threads at once.</remarks>
+/// <summary>A batch of samples of many series. It is the counterpart of <see cref="LogBatch"/> for metrics.</summary>
+/// <remarks>A batch has one owner at a time. Passing it on transfers ownership, and the last owner disposes it. Not
+/// thread-safe.</remarks>
 public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
 {
     private Sample[] _samples = ArrayPool<Sample>.Shared.Rent(samples);
@@ -56,8 +57,8 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
 
     internal ScrapeMark Scrape { get; set; }
 
-    /// <summary>A component that filters samples sends an empty batch on, so that the end of a scrape arrives.
-    /// </summary>
+    /// <summary>The position of this batch within its scrape. A component that filters samples forwards even an empty
+    /// batch, so that later components see the end of the scrape.</summary>
     internal ScrapePosition Position { get; set; }
 
     /// <summary>Null if the samples were not scraped.</summary>
@@ -68,7 +69,7 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     /// <inheritdoc/>
     public int BytesHeld => _bytes.Length + _metadata.Length + _samples.Length * Unsafe.SizeOf<Sample>();
 
-    /// <summary>What is known of the metrics: fields 3 of a <c>WriteRequest</c>, one after the other.</summary>
+    /// <summary>The metadata of the metrics, encoded as repeated field 3 of a <c>WriteRequest</c>.</summary>
     public ReadOnlySpan<byte> Metadata => _metadata.AsSpan(0, _metadataUsed);
 
     public Span<Sample> Samples => _samples.AsSpan(0, _count);
@@ -86,7 +87,7 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     }
 
     /// <summary>Copies an exemplar or a native histogram into the arena, for the sample that was added last. Several
-    /// stand in a row, the histogram first.</summary>
+    /// attachments are stored consecutively, the histogram first.</summary>
     public void Attach(ReadOnlySpan<byte> wire, bool isHistogram)
     {
         Grow(ref _bytes, _used, wire.Length);

@@ -1,4 +1,5 @@
 namespace Weir.Protocol.Batches;
 
-/// <summary>The place of a batch among the batches of its scrape. The default is a batch that stands alone.</summary>
+/// <summary>The position of a batch among the batches of its scrape. The default value stands for a scrape with a
+/// single batch.</summary>
 internal readonly record struct ScrapePosition(int BatchesBefore, int BatchesAfter);

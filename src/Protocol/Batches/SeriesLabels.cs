@@ -1,6 +1,6 @@
 namespace Weir.Protocol.Batches;
 
-/// <summary>Labels that mean something to Prometheus.</summary>
+/// <summary>Label names that have a special meaning in Prometheus.</summary>
 public static class SeriesLabels
 {
     /// <summary>The metric's name.</summary>

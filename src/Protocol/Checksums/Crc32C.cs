@@ -5,20 +5,22 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Protocol.Checksums;
 
-/// <summary>CRC-32C (Castagnoli), as iSCSI and ext4 use it. By instruction where the processor has one.</summary>
+/// <summary>CRC-32C (Castagnoli), as used by iSCSI and ext4. Uses the processor's CRC instruction if there is
+/// one.</summary>
 public static class Crc32C
 {
     private const uint Polynomial = 0x82F63B78;
     private const int StripeWords = 2048;
 
-    /// <summary>x to the power of the bits of a stripe: times this, a state is that after a stripe of zeros.</summary>
+    /// <summary>x to the power of the number of bits in a stripe. Multiplying a CRC state by this value has the same
+    /// effect as appending a stripe of zeros.</summary>
     private static readonly uint StripeShift = AppendZeros(1u << 31, StripeWords);
 
-    /// <summary>Checksum of all bytes.</summary>
     public static uint Of(ReadOnlySpan<byte> bytes) => Append(0, bytes);
 
-    /// <summary>Continues a checksum: the result is that of both parts in a row.</summary>
-    /// <param name="checksum">Of what came before; 0 for nothing.</param>
+    /// <summary>Continues a checksum. The result is the checksum of the earlier bytes followed by
+    /// <paramref name="bytes"/>.</summary>
+    /// <param name="checksum">The checksum of the earlier bytes, or 0 if there are none.</param>
     public static uint Append(uint checksum, ReadOnlySpan<byte> bytes)
     {
         var state = ~checksum;
@@ -29,11 +31,12 @@ public static class Crc32C
         return ~state;
     }
 
-    /// <summary>Three at a time: the instruction takes three cycles, and another can begin in each.</summary>
+    /// <summary>Processes three stripes in parallel, because the CRC instruction has a latency of three cycles and a
+    /// new one can start in each cycle.</summary>
     private static uint AddStripes(uint state, ReadOnlySpan<ulong> words)
     {
         uint second = 0, third = 0;
-        ref var first = ref MemoryMarshal.GetReference(words[..(3 * StripeWords)]); // checked once
+        ref var first = ref MemoryMarshal.GetReference(words[..(3 * StripeWords)]); // one bounds check
         for (nint i = 0; i < StripeWords; i++)
         {
             state = Add(state, Unsafe.Add(ref first, i));
@@ -54,7 +57,8 @@ public static class Crc32C
         return state;
     }
 
-    /// <summary>Of polynomials, modulo <see cref="Polynomial"/>. The highest bit stands for 1.</summary>
+    /// <summary>Multiplies two polynomials modulo <see cref="Polynomial"/>. The highest bit stands for the constant
+    /// term.</summary>
     private static uint Multiply(uint left, uint right)
     {
         var product = 0u;

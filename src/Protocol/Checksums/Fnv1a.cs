@@ -14,7 +14,7 @@ internal static class Fnv1a
         return hash;
     }
 
-    /// <summary>A step for each UTF-16 unit.</summary>
+    /// <summary>Hashes each UTF-16 code unit in one step.</summary>
     public static ulong Add(ulong hash, ReadOnlySpan<char> text)
     {
         foreach (var unit in text) hash = Add(hash, unit);

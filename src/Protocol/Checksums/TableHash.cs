@@ -5,6 +5,7 @@ namespace Weir.Protocol.Checksums;
 /// <summary>A hash for tables that are never stored.</summary>
 public static class TableHash
 {
-    /// <param name="seed">Random where whoever chooses the text must not choose the place as well.</param>
+    /// <param name="seed">Must be random if the text is untrusted, so that its author cannot provoke
+    /// collisions.</param>
     public static ulong Of(ReadOnlySpan<byte> text, ulong seed) => XxHash3.HashToUInt64(text, (long)seed);
 }

@@ -3,49 +3,51 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Collectors;
 
-/// <summary>What became of the configuration that a collector was given last.</summary>
+/// <summary>The result of applying the configuration that a collector received last.</summary>
 public enum ConfigurationOutcome : byte
 {
-    /// <summary>It was given none yet, or does not say.</summary>
+    /// <summary>The collector has not received a configuration yet, or does not report a status.</summary>
     Unset,
     Applied,
     Applying,
     Failed,
 }
 
-/// <summary>A collector asks for its configuration and says how it is.</summary>
-/// <param name="Id">Tells the collectors of a server apart.</param>
-/// <param name="Hash">Of the configuration that it was given last, as the server named it; "" for none.</param>
-/// <param name="Attributes">What the server may choose the configuration by.</param>
+/// <summary>A collector's request for its configuration, which also reports the collector's status.</summary>
+/// <param name="Id">Identifies the collector among the collectors of a server.</param>
+/// <param name="Hash">The server's hash of the configuration that the collector received last. Empty if it has received
+/// none.</param>
+/// <param name="Attributes">Attributes that the server may use to choose the configuration.</param>
 public sealed record CollectorRequest(string Id, string Hash, IReadOnlyDictionary<string, string> Attributes)
 {
-    /// <summary>What became of the configuration with that hash.</summary>
+    /// <summary>The result of applying the configuration that <see cref="Hash"/> identifies.</summary>
     public ConfigurationOutcome Outcome { get; init; }
 
-    /// <summary>Why it failed; "" otherwise.</summary>
+    /// <summary>Why the configuration failed. Empty if it did not fail.</summary>
     public string Error { get; init; } = "";
 
-    /// <summary>What is wrong with a node of Weir, whatever its configuration; "" while all is well.</summary>
+    /// <summary>The current problem of a Weir node, whether or not the configuration caused it. Empty while the node is
+    /// healthy.</summary>
     public string Trouble { get; init; } = "";
 }
 
-/// <param name="Content">"" where it is unchanged.</param>
-/// <param name="IsUnchanged">The collector has it already.</param>
+/// <param name="Content">Empty if the configuration is unchanged.</param>
+/// <param name="IsUnchanged">Whether the collector already has this configuration.</param>
 public sealed record CollectorAnswer(string Content, string Hash, bool IsUnchanged);
 
-/// <summary>A collector tells a server that there is one.</summary>
-/// <param name="Name">For people; may be "".</param>
+/// <summary>Registers a collector with a server.</summary>
+/// <param name="Name">A display name, which may be empty.</param>
 public sealed record CollectorRegistration(
     string Id, string Name, IReadOnlyDictionary<string, string> Attributes);
 
 /// <summary>The messages of <c>collector.v1.CollectorService</c>, by which Alloy gets its remote
 /// configuration.</summary>
-/// <remarks>Fields that are not known are skipped, as everywhere in Protocol Buffers. Weir adds one that other servers
-/// skip: <see cref="CollectorRequest.Trouble"/>.</remarks>
+/// <remarks>Unknown fields are skipped, as usual in Protocol Buffers. Weir adds one field that other servers skip:
+/// <see cref="CollectorRequest.Trouble"/>.</remarks>
 /// <seealso href="docs/formats/remote-configuration.md"/>
 public static class CollectorMessages
 {
-    /// <summary>Stands between the URL of a server and the name of the call.</summary>
+    /// <summary>The part of the path between the server's URL and the name of the call.</summary>
     public const string Service = "/collector.v1.CollectorService/";
 
     private const int Id = 1;
@@ -92,7 +94,7 @@ public static class CollectorMessages
         return message.Written.ToArray();
     }
 
-    /// <returns>False where the bytes are no such message.</returns>
+    /// <returns>False if the message is malformed.</returns>
     public static bool TryRead(ReadOnlySpan<byte> message, out CollectorRequest request)
     {
         var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -113,7 +115,7 @@ public static class CollectorMessages
         return reader.AtEnd;
     }
 
-    /// <returns>False where the bytes are no such message.</returns>
+    /// <returns>False if the message is malformed.</returns>
     public static bool TryRead(ReadOnlySpan<byte> message, out CollectorAnswer answer)
     {
         answer = new CollectorAnswer("", "", false);
@@ -132,8 +134,8 @@ public static class CollectorMessages
         return reader.AtEnd;
     }
 
-    /// <summary>Reads a registration, or the end of one, which has the id alone.</summary>
-    /// <returns>False where the bytes are no such message.</returns>
+    /// <summary>Reads a request to register or to unregister. The latter has only the id.</summary>
+    /// <returns>False if the message is malformed.</returns>
     public static bool TryRead(ReadOnlySpan<byte> message, out CollectorRegistration registration)
     {
         var attributes = new Dictionary<string, string>(StringComparer.Ordinal);

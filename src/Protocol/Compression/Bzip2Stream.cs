@@ -2,9 +2,10 @@ using ICSharpCode.SharpZipLib.BZip2;
 
 namespace Weir.Protocol.Compression;
 
-/// <summary>Decompresses bzip2, several streams in a row as one, with at most one block of 900 kB in memory.</summary>
-/// <remarks>Forward only. Checks the sum of each block.</remarks>
-/// <exception cref="InvalidDataException">From reads: the input is no bzip2, damaged, or ends early.</exception>
+/// <summary>Decompresses bzip2, including concatenated streams, with at most one block of 900 kB in memory.</summary>
+/// <remarks>The stream is forward-only. It verifies the checksum of each block.</remarks>
+/// <exception cref="InvalidDataException">Thrown by reads if the input is not bzip2, is corrupt or is
+/// truncated.</exception>
 public sealed class Bzip2Stream(Stream source) : Stream
 {
     private readonly Input _input = new(source);
@@ -35,7 +36,7 @@ public sealed class Bzip2Stream(Stream source) : Stream
                 else _stream = null;
             }
         }
-        // The library leaves some counts and indexes of its input to the runtime's checks.
+        // The library does not validate some counts and indexes, so corrupt input can cause runtime exceptions.
         catch (Exception damage) when (damage is BZip2Exception or EndOfStreamException or IndexOutOfRangeException
             or NullReferenceException or ArgumentException)
         {
@@ -67,12 +68,14 @@ public sealed class Bzip2Stream(Stream source) : Stream
         base.Dispose(disposing);
     }
 
-    /// <summary>A buffer that fills itself. The library reads a byte at a time, and only one stream.</summary>
+    /// <summary>Buffers the source, because the library reads one byte at a time and stops after one bzip2
+    /// stream.</summary>
     private sealed class Input(Stream source) : MemoryStream
     {
         private const int BytesMax = 4096;
 
-        /// <summary>Why the source could not be read: the library would take that for its end.</summary>
+        /// <summary>The error that occurred while reading the source. The library would treat it as the end of the
+        /// input.</summary>
         public IOException? Failure { get; private set; }
 
         public bool HasMore()

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Weir.Protocol.Dns;
 
-/// <summary>Messages of the Domain Name System (RFC 1035): the questions and answers of discovery.</summary>
+/// <summary>Writes DNS queries and reads their responses (RFC 1035), for service discovery.</summary>
 public static class DnsMessage
 {
     /// <summary>The longest question: header, name, type and class.</summary>
@@ -21,9 +21,9 @@ public static class DnsMessage
     private const ushort Truncated = 0x0200;
 
     /// <summary>Writes a question for one name.</summary>
-    /// <param name="name">Letters of ASCII; a dot at the end is allowed.</param>
+    /// <param name="name">An ASCII name, optionally with a trailing dot.</param>
     /// <param name="target">At least <see cref="QuestionBytesMax"/> bytes.</param>
-    /// <returns>Bytes written; 0 when the name is none.</returns>
+    /// <returns>The number of bytes written, or 0 if the name is invalid.</returns>
     public static int WriteQuestion(ushort id, string name, DnsType type, Span<byte> target)
     {
         target[..HeaderBytes].Clear();
@@ -46,15 +46,15 @@ public static class DnsMessage
     }
 
     /// <summary>Reads the answer to a question.</summary>
-    /// <param name="question">As it was sent.</param>
-    /// <returns>Null when it is malformed, or no answer to this question.</returns>
+    /// <param name="question">The query as it was sent.</param>
+    /// <returns>Null if the message is malformed, or is not a response to this query.</returns>
     public static DnsAnswer? TryReadAnswer(ReadOnlySpan<byte> message, ReadOnlySpan<byte> question)
     {
         if (message.Length < question.Length || question.Length < HeaderBytes) return null;
         var flags = BinaryPrimitives.ReadUInt16BigEndian(message[2..]);
         if (!message[..2].SequenceEqual(question[..2]) || (flags & IsAnswer) == 0) return null;
         if (BinaryPrimitives.ReadUInt16BigEndian(message[4..]) != 1) return null;
-        // Servers may spell the name in other cases.
+        // Servers may change the letter case of the name.
         if (!Ascii.EqualsIgnoreCase(message[HeaderBytes..question.Length], question[HeaderBytes..])) return null;
         var status = (flags & 0xf) switch
         {
@@ -103,9 +103,9 @@ public static class DnsMessage
         return true;
     }
 
-    /// <summary>Reads a name, which may go on elsewhere in the message.</summary>
-    /// <param name="at">Its first byte; then the byte behind it.</param>
-    /// <param name="name">Gets it, each label with a dot behind it; null to pass over it.</param>
+    /// <summary>Reads a name, following compression pointers to other parts of the message.</summary>
+    /// <param name="at">The offset of the name's first byte. On success, the offset of the byte after the name.</param>
+    /// <param name="name">Receives the name, with a dot after each label. Pass null to skip the name.</param>
     internal static bool TryReadName(ReadOnlySpan<byte> message, ref int at, StringBuilder? name)
     {
         var (position, end, least) = (at, -1, at);
@@ -123,7 +123,7 @@ public static class DnsMessage
                 if (position + 2 > message.Length) return false;
                 if (end < 0) end = position + 2;
                 position = BinaryPrimitives.ReadUInt16BigEndian(message[position..]) & 0x3fff;
-                // Each step leads further back, so that no message makes it go round.
+                // Each pointer must lead further back, so that a malformed message cannot cause an endless loop.
                 if (position >= least) return false;
                 least = position;
                 continue;

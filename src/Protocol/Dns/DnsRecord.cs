@@ -12,24 +12,26 @@ public enum DnsType : ushort
 }
 
 /// <summary>A record of an answer.</summary>
-/// <param name="Type">One of <see cref="DnsType"/>; others are passed over when a message is read.</param>
-/// <param name="Target">The host that it names, rooted (<c>web.example.com.</c>); of A and AAAA, the address.</param>
-/// <param name="Port">Of SRV; 0 for others.</param>
+/// <param name="Type">One of the values of <see cref="DnsType"/>. Records of other types are skipped when a message is
+/// read.</param>
+/// <param name="Target">The fully qualified host name (<c>web.example.com.</c>) or, for A and AAAA records, the
+/// address.</param>
+/// <param name="Port">The port of an SRV record; 0 for other types.</param>
 public sealed record DnsRecord(DnsType Type, string Target, ushort Port = 0);
 
 /// <summary>How a server answered.</summary>
 public enum DnsStatus : byte
 {
-    /// <summary>It is the answer, empty or not.</summary>
+    /// <summary>The query succeeded. The answer may be empty.</summary>
     Success = 0,
 
     /// <summary>There is no such name.</summary>
     NameError = 3,
 
-    /// <summary>Any other code: another server may know better.</summary>
+    /// <summary>Any other response code. Another server may be able to answer.</summary>
     Failure = 255,
 }
 
-/// <summary>An answer as far as discovery needs it.</summary>
-/// <param name="IsTruncated">It did not fit: to be asked again over TCP.</param>
+/// <summary>The parts of a DNS response that discovery needs.</summary>
+/// <param name="IsTruncated">Whether the response was truncated, so that the query must be repeated over TCP.</param>
 public sealed record DnsAnswer(DnsStatus Status, bool IsTruncated, IReadOnlyList<DnsRecord> Records);

@@ -5,10 +5,11 @@ using System.Text;
 
 namespace Weir.Protocol.Dns;
 
-/// <summary>Any answer of a name server, its records as a zone file would have them: for probes, which look at them
-/// with patterns.</summary>
-/// <param name="Code"><c>NOERROR</c>, <c>NXDOMAIN</c>; a number where it has no name.</param>
-/// <param name="Serial">Of the zone, where a SOA record says it.</param>
+/// <summary>A DNS response with its records in zone file format, for probes that match the records against
+/// patterns.</summary>
+/// <param name="Code">The response code, such as <c>NOERROR</c> or <c>NXDOMAIN</c>, or its number if it has no
+/// name.</param>
+/// <param name="Serial">The zone's serial number, if the response has an SOA record.</param>
 public sealed record DnsReply(
     string Code, IReadOnlyList<string> Answers, IReadOnlyList<string> Authorities, IReadOnlyList<string> Additional,
     uint? Serial)
@@ -31,8 +32,8 @@ public sealed record DnsReply(
     public static DnsType TypeOf(string name) =>
         (DnsType)Names.FirstOrDefault(type => type.Value.Equals(name, StringComparison.OrdinalIgnoreCase)).Key;
 
-    /// <param name="question">As it was sent.</param>
-    /// <returns>Null when it is malformed, or no answer to this question.</returns>
+    /// <param name="question">The query as it was sent.</param>
+    /// <returns>Null if the message is malformed, or is not a response to this query.</returns>
     public static DnsReply? TryRead(ReadOnlySpan<byte> message, ReadOnlySpan<byte> question)
     {
         if (message.Length < question.Length || !message[..2].SequenceEqual(question[..2])) return null;
@@ -70,7 +71,7 @@ public sealed record DnsReply(
         return data is null ? null : $"{(name.Length == 0 ? "." : name.ToString())}\t{seconds}\tIN\t{kind}\t{data}";
     }
 
-    /// <returns>Null when it is malformed.</returns>
+    /// <returns>Null if the record's data is malformed.</returns>
     private static string? DataOf(ReadOnlySpan<byte> message, int at, int length, ushort type, ref uint? serial)
     {
         var data = message.Slice(at, length);

@@ -2,13 +2,14 @@ using System.Buffers.Binary;
 
 namespace Weir.Protocol.Docker;
 
-/// <summary>The multiplexed stream: u8 stream, three zero bytes, big-endian u32 length, then one message.</summary>
+/// <summary>Reads the frames of Docker's multiplexed stream: u8 stream, three zero bytes, big-endian u32 length, then
+/// one message.</summary>
 internal static class DockerFrames
 {
     private const int HeaderBytes = 8;
 
-    /// <param name="isFrame">False when the bytes cannot be a frame: the stream is lost.</param>
-    /// <returns>False when more bytes are needed, or when this is no frame.</returns>
+    /// <param name="isFrame">False if the bytes cannot be a frame. The rest of the stream is then unreadable.</param>
+    /// <returns>False if more bytes are needed, or if the bytes are not a frame.</returns>
     public static bool TryRead(ReadOnlySpan<byte> bytes, int frameBytesMax, out DockerPiece piece, out bool isFrame)
     {
         piece = default;

@@ -6,7 +6,7 @@ public enum DockerStream : byte
     /// <summary>Never written by a daemon today, but valid in a frame.</summary>
     Stdin = 0,
 
-    /// <summary>Also all that a container with a terminal writes.</summary>
+    /// <summary>Standard output. A container with a terminal writes everything to this stream.</summary>
     Stdout = 1,
 
     Stderr = 2,
@@ -15,19 +15,19 @@ public enum DockerStream : byte
     SystemError = 3,
 }
 
-/// <summary>What is special about a line.</summary>
+/// <summary>Marks lines that are incomplete or have no timestamp.</summary>
 [Flags]
 public enum DockerLineFlags : byte
 {
     None = 0,
 
-    /// <summary>Longer than the limit: more of the same line follows, under the same timestamp.</summary>
+    /// <summary>The line exceeds the length limit. More of the same line follows, with the same timestamp.</summary>
     Split = 1,
 
-    /// <summary>Ended without a line break: the container ended in mid-line.</summary>
+    /// <summary>The line has no line break, because the container ended in the middle of it.</summary>
     Unterminated = 2,
 
-    /// <summary>It came without a readable timestamp; <see cref="DockerLine.Timestamp"/> is 0.</summary>
+    /// <summary>The line had no readable timestamp, and <see cref="DockerLine.Timestamp"/> is 0.</summary>
     Untimed = 4,
 }
 
@@ -38,9 +38,9 @@ public readonly ref struct DockerLine
 
     public DockerLineFlags Flags { get; init; }
 
-    /// <summary>Nanoseconds since the Unix epoch, as the daemon noted the line's first piece.</summary>
+    /// <summary>The daemon's timestamp of the line's first piece, in nanoseconds since the Unix epoch.</summary>
     public long Timestamp { get; init; }
 
-    /// <summary>Without its line break (<c>\n</c> or <c>\r\n</c>) and without the timestamp.</summary>
+    /// <summary>The text, without its line break (<c>\n</c> or <c>\r\n</c>) and without the timestamp.</summary>
     public ReadOnlySpan<byte> Line { get; init; }
 }

@@ -2,7 +2,8 @@ using System.Buffers;
 
 namespace Weir.Protocol.Docker;
 
-/// <summary>Lines of one container from the body of <c>/containers/ID/logs?timestamps=1</c>, over any chunks.</summary>
+/// <summary>Parses the lines of one container from the body of <c>/containers/ID/logs?timestamps=1</c>. The body may
+/// arrive in chunks of any size.</summary>
 /// <remarks>
 /// Use: read into <see cref="Reserve"/>, <see cref="Advance"/>, then <see cref="TryRead"/> until it returns false.
 /// Not thread-safe; one owner, who disposes it. Allocates nothing once its buffers have grown to the longest line.
@@ -12,13 +13,15 @@ namespace Weir.Protocol.Docker;
 /// servers cut elsewhere: see <see cref="Origin"/>.</para>
 /// </remarks>
 /// <param name="isTerminal">The container has a terminal: a raw stream without frames.</param>
-/// <param name="lineBytesMax">Longest line handed out, in bytes; what is longer comes in parts, flagged.</param>
+/// <param name="lineBytesMax">The maximum length of a returned line, in bytes. A longer line is returned in parts that
+/// are flagged as split.</param>
 public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDisposable
 {
-    /// <summary>Longest frame accepted: 4 MiB. Docker's own drivers stay below 1 MB a message.</summary>
+    /// <summary>The longest frame that is accepted: 4 MiB. The messages of Docker's own drivers stay below 1
+    /// MB.</summary>
     public const int FrameBytesMax = 4 * 1024 * 1024;
 
-    /// <summary>What the caller should offer to read at once: 64 KiB.</summary>
+    /// <summary>The recommended size of one read: 64 KiB.</summary>
     public const int ReadBytes = 64 * 1024;
 
     private readonly PartialLine[] _partials = [new(), new(), new(), new()];
@@ -28,14 +31,15 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
     private int _pieceTaken;
     private RawState _raw;
 
-    /// <summary>Who serves the log, and what is known of the container's runs.</summary>
+    /// <summary>The kind of server that sends the log, and the known times of the container's runs.</summary>
     public LogOrigin Origin { get; set; } = new(LogServer.Docker);
 
-    /// <summary>Why the stream cannot be read any further, "" while it can: reconnect after the last line.</summary>
+    /// <summary>Why the stream cannot be read any further, or "" if it can. After a fault, the caller should reconnect
+    /// and resume after the last line.</summary>
     public string Fault { get; private set; } = "";
 
-    /// <summary>The earliest timestamp of the lines of which pieces have come and the end has not; the greatest number
-    /// when there is none. To read them again, ask for what follows from then on.</summary>
+    /// <summary>The earliest timestamp of any line that has only partly arrived, or <see cref="long.MaxValue"/> if
+    /// there is none. To read such lines again, request the log from this time.</summary>
     public long UnfinishedSince
     {
         get
@@ -47,16 +51,16 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         }
     }
 
-    /// <summary>The messages that were consumed. A long line has several.</summary>
+    /// <summary>The number of messages that were consumed. A long line consists of several.</summary>
     internal long Messages { get; private set; }
 
     internal int BufferedBytes => _end - _start;
 
-    /// <summary>Bytes have come that are not a whole line yet.</summary>
+    /// <summary>Whether bytes have arrived that do not form a whole line yet.</summary>
     internal bool HasUnfinished => _start < _end || _raw.IsInside;
 
     /// <summary>Copies the line without a newline at the end of a kubelet's log. Consumes nothing.</summary>
-    /// <returns>Empty: there is none.</returns>
+    /// <returns>An empty array if there is no such line.</returns>
     internal byte[] CopyUnfinished(out long timestamp)
     {
         var rest = _buffer.AsSpan(_start, _end - _start);
@@ -73,14 +77,14 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
     }
 
     /// <summary>The timestamp of the next message. Consumes nothing.</summary>
-    /// <returns>0: it has not come completely, has no timestamp, or continues a line.</returns>
+    /// <returns>0 if the message is incomplete, has no timestamp, or continues a line.</returns>
     internal long PeekTimestamp() =>
         Fault.Length == 0 && _pieceTaken == 0 && TryPeekPiece(ends: false, out var piece)
             && _partials[(int)piece.Stream].Length == 0 ? piece.Timestamp : 0;
 
-    /// <summary>Free memory to read into.</summary>
-    /// <remarks>Voids the last line.</remarks>
-    /// <param name="bytes">The least that is needed.</param>
+    /// <summary>Returns free memory to read into.</summary>
+    /// <remarks>Invalidates the line that was returned last.</remarks>
+    /// <param name="bytes">The minimum size of the memory.</param>
     public Memory<byte> Reserve(int bytes = ReadBytes)
     {
         if (_buffer.Length - _end < bytes)
@@ -98,14 +102,14 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         return _buffer.AsMemory(_end);
     }
 
-    /// <summary>Takes what was read into <see cref="Reserve"/>.</summary>
+    /// <summary>Commits the bytes that were read into the memory from <see cref="Reserve"/>.</summary>
     public void Advance(int bytes)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)bytes, (uint)(_buffer.Length - _end));
         _end += bytes;
     }
 
-    /// <summary>Hands out the next line.</summary>
+    /// <summary>Returns the next line.</summary>
     /// <returns>False when more bytes are needed, or at a <see cref="Fault"/>.</returns>
     public bool TryRead(out DockerLine line)
     {
@@ -118,7 +122,8 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         return false;
     }
 
-    /// <summary>After the stream's orderly end: hands out what had no line break; drops a frame cut short.</summary>
+    /// <summary>Returns the remaining text without a line break, after the stream has ended normally. A truncated frame
+    /// is dropped.</summary>
     /// <returns>False when nothing is left.</returns>
     public bool TryFlush(out DockerLine line)
     {
@@ -139,8 +144,9 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         return false;
     }
 
-    /// <summary>Shrinks the buffer to what is left in it: thousands of quiet containers then need none.</summary>
-    /// <remarks>Voids the last line.</remarks>
+    /// <summary>Shrinks the buffer to its unread bytes, so that thousands of quiet containers use almost no
+    /// memory.</summary>
+    /// <remarks>Invalidates the line that was returned last.</remarks>
     public void Trim()
     {
         var kept = _end - _start;
@@ -152,7 +158,7 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         (_buffer, _start, _end) = (smaller, 0, kept);
     }
 
-    /// <summary>Forgets all that was read, for a new connection.</summary>
+    /// <summary>Discards all buffered data, for a new connection.</summary>
     public void Reset()
     {
         _start = _end = _pieceTaken = 0;
@@ -181,7 +187,7 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
     }
 
     /// <summary>Consumes the piece, or the part of it that fills a line.</summary>
-    /// <returns>False when the piece was consumed and its line goes on.</returns>
+    /// <returns>False if the piece was consumed and its line is not complete yet.</returns>
     private bool TryTake(scoped in DockerPiece piece, out DockerLine line)
     {
         var partial = _partials[(int)piece.Stream];

@@ -5,7 +5,7 @@ namespace Weir.Protocol.Docker;
 /// <summary>One message of the daemon: a line, or a piece of one.</summary>
 internal readonly ref struct DockerPiece
 {
-    /// <summary>Content of a piece that filled the daemon's copy buffer: 16 KiB.</summary>
+    /// <summary>The content length of a piece that filled the daemon's copy buffer: 16 KiB.</summary>
     public const int FullBytes = 16 * 1024;
 
     public DockerStream Stream { get; init; }
@@ -14,20 +14,21 @@ internal readonly ref struct DockerPiece
 
     public long Timestamp { get; init; }
 
-    /// <summary>Without timestamp and line break.</summary>
+    /// <summary>The text, without the timestamp and the line break.</summary>
     public ReadOnlySpan<byte> Content { get; init; }
 
-    /// <summary>It ends the line.</summary>
+    /// <summary>Whether this piece ends the line.</summary>
     public bool IsTerminated { get; init; }
 
-    /// <summary>What follows begins with a timestamp; only a raw stream hands out less than a message.</summary>
+    /// <summary>Whether this piece ends a message, so that the next bytes begin with a timestamp. Only a raw stream
+    /// returns partial messages.</summary>
     public bool EndsMessage { get; init; }
 
-    /// <summary>Bytes that it takes in the stream, all included.</summary>
+    /// <summary>The total number of bytes that the piece occupies in the stream.</summary>
     public int Consumed { get; init; }
 
     /// <summary>Reads <c>2024-01-02T03:04:05.123456789Z </c>.</summary>
-    /// <returns>Bytes of the prefix, its space included; 0 when there is none.</returns>
+    /// <returns>The length of the prefix including its space, or 0 if there is no timestamp.</returns>
     public static int ReadTimestamp(ReadOnlySpan<byte> message, out long timestamp)
     {
         if (Rfc3339.TryParse(message, out timestamp, out var consumed)

@@ -1,9 +1,9 @@
 namespace Weir.Protocol.Docker;
 
-/// <summary>Where a raw stream stands between two pieces.</summary>
+/// <summary>The parser state of a raw stream between two pieces.</summary>
 internal struct RawState
 {
-    /// <summary>The next bytes go on with a message whose timestamp was read before.</summary>
+    /// <summary>Whether the next bytes continue a message whose timestamp has already been read.</summary>
     public bool IsInside { get; private set; }
 
     public bool IsTimed { get; private set; }
@@ -18,12 +18,11 @@ internal struct RawState
     }
 }
 
-/// <summary>The stream of a container with a terminal: messages in a row, a timestamp before each.</summary>
-/// <remarks>
-/// Nothing frames a message. One ends behind its line break; behind 16 KiB when the same timestamp follows; and
-/// before a later timestamp, where the server can have put one (<see cref="LogOrigin"/>). Every other time is text that
-/// the container has printed, and stays.
-/// </remarks>
+/// <summary>Parses the log stream of a container with a terminal, in which messages follow each other with a timestamp
+/// before each.</summary>
+/// <remarks>Messages have no frames. A message ends after its line break; after 16 KiB if the same timestamp follows;
+/// or before a later timestamp, at a place where the server can have inserted one (<see cref="LogOrigin"/>). Any other
+/// timestamp is text that the container has printed, and stays in the line.</remarks>
 internal static class DockerRawStream
 {
     private const int TimestampBytes = 30; // 2024-01-02T03:04:05.123456789Z
@@ -32,7 +31,7 @@ internal static class DockerRawStream
     // With an offset in place of the Z, and a space: the longest prefix.
     private const int PrefixBytesMax = 36;
 
-    /// <param name="ends">Nothing follows: what is there is the last piece.</param>
+    /// <param name="ends">Whether the stream has ended, so that the remaining bytes are the last piece.</param>
     /// <returns>False when more bytes are needed.</returns>
     public static bool TryRead(
         ReadOnlySpan<byte> bytes, ref RawState state, LogOrigin origin, int lineBytesMax, bool ends,
@@ -93,17 +92,18 @@ internal static class DockerRawStream
 
         if (lineBreak >= 0 || ends) return true;
 
-        // Longer than any line may be: hand out what is there. The end of a timestamp may be missing yet.
+        // Content that is longer than any line may be is returned as it is. The margin allows for a timestamp that has
+        // only partly arrived.
         endsMessage = false;
         return content.Length > Math.Max(lineBytesMax, DockerPiece.FullBytes) + PrefixBytesMax;
     }
 
-    /// <summary>Whether the content goes on, behind a full piece, with the same line's timestamp again.</summary>
+    /// <summary>Whether the same line's timestamp appears again after a full 16 KiB piece.</summary>
     private static bool IsFull(ReadOnlySpan<byte> content, long timestamp) =>
         DockerPiece.ReadTimestamp(content[DockerPiece.FullBytes..], out var next) > 0 && next == timestamp;
 
-    /// <param name="length">Bytes of the line; the next line may follow.</param>
-    /// <returns>Where the timestamp of a later message begins; -1 when there is none.</returns>
+    /// <param name="length">The length of the line in bytes. The content may continue with the next line.</param>
+    /// <returns>The offset at which the timestamp of a later message begins, or -1 if there is none.</returns>
     private static int FindLater(ReadOnlySpan<byte> content, int length, long timestamp, in LogOrigin origin)
     {
         var after = origin.GetCutAfter(timestamp);
@@ -116,7 +116,7 @@ internal static class DockerRawStream
             if (skipped < 0) break;
 
             start += skipped;
-            // Servers write nine digits, and their zone.
+            // Servers write a fraction of nine digits, followed by their time zone.
             if (DockerPiece.ReadTimestamp(line[start..], out var next) is TimestampBytes + 1 or PrefixBytesMax
                 && next > after && next <= latest) return start;
         }

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Weir.Protocol.Docker;
 
-/// <summary>The pieces of a line so far, on one stream of a container.</summary>
+/// <summary>Collects the pieces of an unfinished line, for one stream of a container.</summary>
 internal sealed class PartialLine : IDisposable
 {
     private byte[] _bytes = [];
@@ -14,11 +14,11 @@ internal sealed class PartialLine : IDisposable
 
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, Length);
 
-    /// <summary>The timestamp of its first piece; 0 when that had none.</summary>
+    /// <summary>The timestamp of the first piece, or 0 if that piece had none.</summary>
     public long Timestamp => _timestamp;
 
-    /// <summary>The pieces before filled the daemon's buffer, or were noted at the same nanosecond, or the server cuts
-    /// lines anywhere.</summary>
+    /// <summary>Whether the piece continues this line. It does if the previous piece filled the daemon's buffer, if the
+    /// timestamps are equal, or if the server splits lines at arbitrary places.</summary>
     public bool IsContinuedBy(scoped in DockerPiece piece, in LogOrigin origin) =>
         piece.IsTimed == _isTimed && (piece.Timestamp == _timestamp || _lastPiece == DockerPiece.FullBytes
             || origin.Continues(_timestamp, piece.Timestamp));
@@ -44,7 +44,7 @@ internal sealed class PartialLine : IDisposable
         Length += content.Length;
     }
 
-    /// <summary>Hands the line out and begins anew; its bytes stay until the next append.</summary>
+    /// <summary>Returns the line and starts a new one. The returned bytes stay valid until the next append.</summary>
     public DockerLine Take(DockerStream stream, DockerLineFlags flags)
     {
         var line = new DockerLine

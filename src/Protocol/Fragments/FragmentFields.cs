@@ -4,79 +4,82 @@ using System.Text;
 
 namespace Weir.Protocol.Fragments;
 
-/// <summary>Whose fragment it is and what it went through: stands between the header's fixed part and the payload where
-/// a fragment travels.</summary>
-/// <remarks>Names that a reader does not know are skipped, so that neighbouring versions understand each
-/// other.</remarks>
+/// <summary>The origin, destination and history of a fragment that is sent between nodes. The fields are stored between
+/// the fixed part of the header and the payload.</summary>
+/// <remarks>A reader skips unknown field names, so that neighbouring versions are compatible.</remarks>
 /// <seealso href="docs/formats/fragment.md"/>
 public sealed record FragmentFields
 {
-    /// <summary>Longest text of a refusal; longer ones are cut.</summary>
+    /// <summary>The maximum length of <see cref="Detail"/>. Longer texts are truncated.</summary>
     public const int DetailMax = 1024;
 
     private const byte False = 0;
     private const byte True = 1;
 
-    /// <summary>Id of the node where it was sealed.</summary>
+    /// <summary>The id of the node that sealed the fragment.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Id of the <c>loki.write</c> that sealed it.</summary>
+    /// <summary>The id of the destination, such as a <c>loki.write</c>, that sealed the fragment.</summary>
     public required string Destination { get; init; }
 
-    /// <summary>"" where entries name none.</summary>
+    /// <summary>Empty if the entries have no tenant.</summary>
     public string Tenant { get; init; } = "";
 
-    /// <summary>Of the tenant's streams; 0 where they are not spread.</summary>
+    /// <summary>The partition of the tenant's streams; 0 if they are not partitioned.</summary>
     public int Partition { get; init; }
 
-    /// <summary>Grows with each fragment of the node; not without gaps.</summary>
+    /// <summary>Increases with each fragment of the node. There may be gaps.</summary>
     public required long Sequence { get; init; }
 
-    /// <summary>Of the fragment that the node handed over before it on the same way; 0 where that is not
-    /// known.</summary>
+    /// <summary>The sequence of the previous fragment that the node handed over on the same route; 0 if it is
+    /// unknown.</summary>
     public long After { get; init; }
 
-    /// <summary>The component that read its lines; "" where nobody knows.</summary>
+    /// <summary>The component that read the fragment's lines. Empty if it is unknown.</summary>
     public string Source { get; init; } = "";
 
-    /// <summary>In which the reader's ledger has its lines: hours since the Unix epoch; 0 where it has them
-    /// nowhere.</summary>
+    /// <summary>The hour under which the reading node's ledger counts the lines, in hours since the Unix epoch; 0 if
+    /// the ledger does not count them.</summary>
     public long Hour { get; init; }
 
-    /// <summary>Of a dead letter, and of what is made of one again: the node that read its lines. "" where
-    /// <see cref="Node"/> did.</summary>
+    /// <summary>For a dead letter, or a fragment that was resent from one: the node that read the lines. Empty if that
+    /// is <see cref="Node"/>.</summary>
     public string Reader { get; init; } = "";
 
-    /// <summary>Of the node's start at which it was sealed, at random: a node that is set back to a copy of its spool
-    /// uses sequences again. 0 where the former version sealed it.</summary>
+    /// <summary>A random id of the node's start during which the fragment was sealed. It is needed because a node that
+    /// is restored from a copy of its spool reuses sequences. 0 if an older version sealed the fragment.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>It may be in the queue already: an earlier attempt to hand it over had no answer.</summary>
+    /// <summary>Whether the fragment may already be in the queue, because an earlier attempt to hand it over got no
+    /// answer.</summary>
     public bool IsResent { get; init; }
 
-    /// <summary>Owed to this endpoint alone; "" to all of the destination.</summary>
+    /// <summary>The only endpoint that must get the fragment. Empty for all endpoints of the destination.</summary>
     public string Endpoint { get; init; } = "";
 
-    /// <summary>In a parked queue and in the notes of one: which parking of the lane it belongs to; else "".</summary>
+    /// <summary>For a message in a parked queue, or a note about such a queue: identifies the period in which the lane
+    /// was parked. Otherwise empty.</summary>
     public string Parking { get; init; } = "";
 
-    /// <summary>Why it is a dead letter, the word for metrics; "" where it is none.</summary>
+    /// <summary>Why the fragment is a dead letter, as a short code for metrics. Empty for other fragments.</summary>
     public string Reason { get; init; } = "";
 
-    /// <summary>HTTP status of the refusal; 0 where there was none.</summary>
+    /// <summary>The HTTP status with which the endpoint rejected the fragment; 0 if there was none.</summary>
     public int Status { get; init; }
 
-    /// <summary>What the endpoint answered, at most <see cref="DetailMax"/> characters; never a secret.</summary>
+    /// <summary>The endpoint's response, with at most <see cref="DetailMax"/> characters. It never contains a
+    /// secret.</summary>
     public string Detail { get; init; } = "";
 
-    /// <summary>When it became a dead letter, milliseconds since the Unix epoch; 0 where it is none.</summary>
+    /// <summary>When the fragment became a dead letter, in milliseconds since the Unix epoch; 0 for other
+    /// fragments.</summary>
     public long RefusedAt { get; init; }
 
-    /// <summary>Of a dead letter that somebody looked at: which look put it at the end of its queue again; else
-    /// "".</summary>
+    /// <summary>For a dead letter that was inspected: identifies the scan that moved it back to the end of its queue.
+    /// Otherwise empty.</summary>
     public string Look { get; init; } = "";
 
-    /// <summary>Appends what is not at its default.</summary>
+    /// <summary>Appends the required fields, and all others that differ from their defaults.</summary>
     internal void Write(List<byte> header)
     {
         Write(header, "node", Node);
@@ -99,7 +102,7 @@ public sealed record FragmentFields
         if (Look.Length > 0) Write(header, "look", Look);
     }
 
-    /// <returns>False where a field is cut short or malformed, or one that is needed is absent.</returns>
+    /// <returns>False if a field is truncated or malformed, or a required field is missing.</returns>
     internal static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out FragmentFields? fields)
     {
         fields = new FragmentFields { Node = "", Destination = "", Sequence = -1 };
@@ -120,7 +123,7 @@ public sealed record FragmentFields
         return isWhole;
     }
 
-    /// <returns>Null where the value is not what the name asks for.</returns>
+    /// <returns>Null if the value is invalid for the field.</returns>
     private FragmentFields? With(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         Encoding.ASCII.GetString(name) switch
     {

@@ -3,7 +3,7 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Protocol.Fragments;
 
-/// <summary>What a fragment's payload is, once decompressed.</summary>
+/// <summary>The format of a fragment's payload after decompression.</summary>
 public enum FragmentKind : byte
 {
     /// <summary>A Loki <c>PushRequest</c>.</summary>
@@ -22,15 +22,16 @@ public enum FragmentKind : byte
     OtlpTraces = 5,
 }
 
-/// <summary>Why bytes are no readable fragment header.</summary>
+/// <summary>The reason why a fragment header could not be read.</summary>
 public enum FragmentFault
 {
     None,
 
-    /// <summary>The bytes end inside the header: a torn tail, or more to come.</summary>
+    /// <summary>The input ends inside the header. Either a write was interrupted, or more bytes are still to
+    /// come.</summary>
     Incomplete,
 
-    /// <summary>The bytes do not begin as a fragment does.</summary>
+    /// <summary>The input does not begin with the magic number of a fragment.</summary>
     NotAFragment,
 
     /// <summary>Written by a later version that this one cannot read.</summary>
@@ -43,15 +44,17 @@ public enum FragmentFault
     TooLarge,
 }
 
-/// <summary>Stands before each fragment's Snappy block, in storage and in transport.</summary>
-/// <remarks>Whose fragment it is (tenant, destination) is the business of what stores or carries it.</remarks>
+/// <summary>The header before each fragment's Snappy block, in storage and in transport.</summary>
+/// <remarks>The fixed header has no tenant or destination. The store or transport of the fragment records
+/// them.</remarks>
 /// <seealso href="docs/formats/fragment.md"/>
 public readonly record struct FragmentHeader
 {
     /// <summary>Bytes of the fixed part; <see cref="FragmentFields"/> may follow it.</summary>
     public const int Bytes = 48;
 
-    /// <summary>Longest payload, compressed or not: 64 MiB. Cut at 1 MiB; a huge line may exceed that.</summary>
+    /// <summary>The maximum size of a payload, compressed or not: 64 MiB. Fragments are normally cut at 1 MiB, but a
+    /// huge line may exceed that.</summary>
     public const int BytesMax = 64 * 1024 * 1024;
 
     /// <summary>Longest header, fields included.</summary>
@@ -63,7 +66,7 @@ public readonly record struct FragmentHeader
 
     public FragmentHeader() => HeaderLength = Bytes;
 
-    /// <summary>Of a message that holds no entries that could be counted: none at all, or what cannot be
+    /// <summary>Creates the header for a message without countable entries, because it has none or cannot be
     /// read.</summary>
     public static FragmentHeader WithoutEntries(int payloadLength) => new()
     {
@@ -85,10 +88,10 @@ public readonly record struct FragmentHeader
     /// <summary>Bytes of the block once decompressed.</summary>
     public required int UncompressedLength { get; init; }
 
-    /// <summary>Log entries, or samples.</summary>
+    /// <summary>The number of log entries or samples.</summary>
     public required int EntryCount { get; init; }
 
-    /// <summary>What limits count: bytes of the lines alone, or of samples once decompressed.</summary>
+    /// <summary>The size that limits apply to: the bytes of the lines alone, or of the uncompressed samples.</summary>
     public required int LineBytes { get; init; }
 
     /// <summary>Earliest timestamp, nanoseconds since the Unix epoch.</summary>
@@ -100,23 +103,23 @@ public readonly record struct FragmentHeader
     /// <summary>CRC-32C of the Snappy block.</summary>
     public required uint PayloadChecksum { get; init; }
 
-    /// <summary>Bytes of the header as read: where the payload begins.</summary>
+    /// <summary>The length of the header that was read, which is also the offset of the payload.</summary>
     public int HeaderLength { get; private init; }
 
-    /// <summary>Whether these are the payload's bytes, whole and unharmed.</summary>
+    /// <summary>Whether the payload has the length and the checksum that this header states.</summary>
     public bool IsIntact(ReadOnlySpan<byte> payload) =>
         payload.Length == PayloadLength && Crc32C.Of(payload) == PayloadChecksum;
 
     /// <param name="destination">At least <see cref="Bytes"/> bytes.</param>
     public void Write(Span<byte> destination) => Write(destination[..Bytes], Bytes);
 
-    /// <summary>Completes a header whose fields stand in <paramref name="header"/> already, behind the fixed
-    /// part.</summary>
-    /// <param name="header">The whole of it, <see cref="HeaderBytesMax"/> at the most.</param>
+    /// <summary>Writes the fixed part of a header whose fields are already in <paramref name="header"/>, after the
+    /// fixed part.</summary>
+    /// <param name="header">The whole header, at most <see cref="HeaderBytesMax"/> long.</param>
     public void WriteAround(Span<byte> header) => Write(header, header.Length);
 
-    /// <param name="source">Begins with a header; what follows it is not looked at.</param>
-    /// <param name="fault">Why not, <see cref="FragmentFault.None"/> when the header is good.</param>
+    /// <param name="source">Begins with a header. Any bytes after the header are ignored.</param>
+    /// <param name="fault">The reason for a failure, or <see cref="FragmentFault.None"/> on success.</param>
     /// <returns>False, with an empty header, when there is a fault.</returns>
     public static bool TryRead(ReadOnlySpan<byte> source, out FragmentHeader header, out FragmentFault fault)
     {
@@ -178,7 +181,7 @@ public readonly record struct FragmentHeader
             : FragmentFault.UnknownVersion;
     }
 
-    /// <summary>Of the header without the four bytes of the checksum itself.</summary>
+    /// <summary>Computes the checksum of the header, without the four bytes of the checksum itself.</summary>
     private static uint Checksum(ReadOnlySpan<byte> header) =>
         Crc32C.Append(Crc32C.Of(header[..HeaderChecksumAt]), header[(HeaderChecksumAt + sizeof(uint))..]);
 }

@@ -1,12 +1,13 @@
 namespace Weir.Protocol.Fragments;
 
-/// <summary>What destinations push.</summary>
+/// <summary>Derives the kind of a destination's fragments from its id.</summary>
 public static class FragmentKinds
 {
     private const string RemoteWrite = "prometheus.";
     private const string OpenTelemetry = "otelcol.";
 
-    /// <summary>Ends of the ids of destinations that an exporter of OpenTelemetry has: one a signal.</summary>
+    /// <summary>An OpenTelemetry exporter has one destination for each signal. Their ids end with this suffix or one of
+    /// the next two.</summary>
     public const string LogsSuffix = ".logs";
 
     /// <inheritdoc cref="LogsSuffix"/>
@@ -15,9 +16,9 @@ public static class FragmentKinds
     /// <inheritdoc cref="LogsSuffix"/>
     public const string TracesSuffix = ".traces";
 
-    /// <summary>The id of a destination names its component, and so what its fragments are: whoever stores the id needs
-    /// to store nothing else.</summary>
-    /// <param name="destination">As <c>loki.write.default</c>, <c>module.name/loki.write.default</c> or
+    /// <summary>Returns the kind of a destination's fragments. The id contains the component's type, so the kind need
+    /// not be stored separately.</summary>
+    /// <param name="destination">An id such as <c>loki.write.default</c>, <c>module.name/loki.write.default</c> or
     /// <c>otelcol.exporter.otlp.default.logs</c>.</param>
     public static FragmentKind Of(string destination)
     {
@@ -29,8 +30,8 @@ public static class FragmentKinds
             ? FragmentKind.OtlpTraces : FragmentKind.OtlpLogs;
     }
 
-    /// <summary>What people call the content: <c>entries</c>, <c>samples</c>, <c>records</c>, <c>points</c> or
-    /// <c>spans</c>.</summary>
+    /// <summary>The name of a destination's items, for messages: <c>entries</c>, <c>samples</c>, <c>records</c>,
+    /// <c>points</c> or <c>spans</c>.</summary>
     public static string ContentOf(string destination) => Of(destination) switch
     {
         FragmentKind.RemoteWrite => "samples",

@@ -4,14 +4,15 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Protocol.Fragments;
 
-/// <summary>A fragment on its way between nodes: header, fields, payload.</summary>
+/// <summary>A fragment as it is sent between nodes: header, fields and payload.</summary>
 /// <param name="Payload">The Snappy block, checked against the header.</param>
 public sealed record FragmentMessage(FragmentHeader Header, FragmentFields Fields, ReadOnlyMemory<byte> Payload)
 {
-    /// <summary>Writes the message; length and checksum of the payload in <paramref name="header"/> are set
-    /// here.</summary>
-    /// <returns>The bytes, the caller's.</returns>
-    /// <exception cref="ArgumentException">Fields are too long for a header: a tenant of kilobytes.</exception>
+    /// <summary>Encodes a message. The payload's length and checksum are computed here, and replace those in
+    /// <paramref name="header"/>.</summary>
+    /// <returns>A new array that the caller owns.</returns>
+    /// <exception cref="ArgumentException">The fields are too long for a header, for example because of a tenant of
+    /// several kilobytes.</exception>
     public static byte[] Write(in FragmentHeader header, FragmentFields fields, ReadOnlySpan<byte> payload)
     {
         var head = new List<byte>(FragmentHeader.Bytes * 4);
@@ -32,7 +33,7 @@ public sealed record FragmentMessage(FragmentHeader Header, FragmentFields Field
         return message;
     }
 
-    /// <param name="fault">Why not; <see cref="FragmentFault.None"/> when it is whole.</param>
+    /// <param name="fault">The reason for a failure, or <see cref="FragmentFault.None"/> on success.</param>
     public static bool TryRead(
         ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out FragmentMessage? message, out FragmentFault fault)
     {

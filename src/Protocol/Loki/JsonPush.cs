@@ -7,14 +7,14 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Protocol.Loki;
 
-/// <summary>Turns Loki's JSON push body into a <c>PushRequest</c>, so that all behind it knows one form only.</summary>
-/// <remarks>
-/// <c>{"streams":[{"stream":{"a":"b"},"values":[["ns","line",{"k":"v"}]]}]}</c>. Labels come out sorted by name.
-/// Reused by one owner: it keeps its buffers. Unknown members are skipped, and invalid Unicode becomes U+FFFD.
-/// </remarks>
+/// <summary>Converts Loki's JSON push body to a protobuf <c>PushRequest</c>, so that later steps handle only one
+/// format.</summary>
+/// <remarks>The input is <c>{"streams":[{"stream":{"a":"b"},"values":[["ns","line",{"k":"v"}]]}]}</c>. Labels are
+/// sorted by name, unknown members are skipped, and invalid Unicode becomes U+FFFD. An instance reuses its buffers, and
+/// is not thread-safe.</remarks>
 public sealed class JsonPush
 {
-    /// <summary>Deepest nesting followed, in skipped members too.</summary>
+    /// <summary>The maximum nesting depth of the JSON, including skipped members.</summary>
     public const int DepthMax = 16;
 
     private static readonly JsonReaderOptions Options = new() { MaxDepth = DepthMax };
@@ -25,16 +25,17 @@ public sealed class JsonPush
     private readonly ArrayBufferWriter<byte> _metadata = new();
     private readonly List<Label> _pairs = [];
 
-    /// <summary>Whether labels that Loki does not take are written as they came, so that <see cref="LabelText"/>
-    /// refuses their stream alone. Otherwise they make the whole body malformed.</summary>
+    /// <summary>Whether labels that are invalid in Loki are passed through, so that <see cref="LabelText"/> later
+    /// rejects only their stream. Otherwise they make the whole body malformed.</summary>
     public bool PassesBadLabels { get; init; }
 
     /// <summary>Whether a member of the last body was skipped.</summary>
     internal bool HasUnknownFields { get; private set; }
 
     /// <param name="json">The whole body, decompressed.</param>
-    /// <param name="request">Receives the request; on a fault, what was whole before it.</param>
-    /// <param name="fault">What is wrong and at which byte, "" otherwise.</param>
+    /// <param name="request">Receives the request. After an error, it has the streams that were complete before the
+    /// error.</param>
+    /// <param name="fault">The error message with its byte offset, or "" on success.</param>
     /// <returns>False when the body is malformed.</returns>
     public bool TryConvert(ReadOnlySpan<byte> json, IBufferWriter<byte> request, out string fault)
     {
@@ -75,7 +76,7 @@ public sealed class JsonPush
             }
         }
 
-        reader.Read(); // throws when anything but space follows
+        reader.Read(); // throws if anything but whitespace follows
         return "";
     }
 
@@ -135,7 +136,7 @@ public sealed class JsonPush
             if (!PassesBadLabels && _pairs.Count == LabelText.LabelsMax)
                 return $"more than {LabelText.LabelsMax} labels";
 
-            // One too many is enough to have the stream refused.
+            // One label above the limit is enough to get the stream rejected.
             if (_pairs.Count <= LabelText.LabelsMax) _pairs.Add(new Label(name, value));
         }
 

@@ -2,20 +2,22 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Loki;
 
-/// <summary>Walks the structured metadata in an entry's content, or in a row of metadata fields alone.</summary>
-/// <remarks>Reads content that <see cref="PushRequestReader"/> has checked; malformed fields end the walk.</remarks>
+/// <summary>Iterates over the structured metadata in an encoded entry, or in a sequence of metadata fields
+/// alone.</summary>
+/// <remarks>The content should have been validated by <see cref="PushRequestReader"/>. A malformed field ends the
+/// iteration.</remarks>
 public ref struct MetadataReader(ReadOnlySpan<byte> content)
 {
     private FieldReader _fields = new(content);
 
-    /// <summary>UTF-8.</summary>
+    /// <summary>The name of the current pair, in UTF-8.</summary>
     public ReadOnlySpan<byte> Name { get; private set; }
 
-    /// <summary>UTF-8.</summary>
+    /// <summary>The value of the current pair, in UTF-8.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
     /// <summary>Goes to the next pair.</summary>
-    /// <returns>False when there is none.</returns>
+    /// <returns>False if there are no more pairs.</returns>
     public bool Read()
     {
         while (_fields.TryRead())

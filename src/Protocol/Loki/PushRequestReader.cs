@@ -6,7 +6,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Protocol.Loki;
 
-/// <summary>What <see cref="PushRequestReader.Read"/> came to.</summary>
+/// <summary>The result of <see cref="PushRequestReader.Read"/>.</summary>
 public enum PushToken
 {
     /// <summary>A stream begins: <see cref="PushRequestReader.Labels"/> is its name.</summary>
@@ -18,15 +18,14 @@ public enum PushToken
     /// <summary>The whole request was read.</summary>
     End,
 
-    /// <summary>Malformed: <see cref="PushRequestReader.Fault"/> says what, Offset where.</summary>
+    /// <summary>The request is malformed. <see cref="PushRequestReader.Fault"/> has the error, and
+    /// <see cref="PushRequestReader.Offset"/> its position.</summary>
     Fault,
 }
 
 /// <summary>Walks streams and entries of a Loki <c>PushRequest</c> in wire order, allocating nothing.</summary>
-/// <remarks>
-/// Trusts nothing: every length is checked. Unknown fields are skipped, as protobuf asks. All spans point into the
-/// request. Joined requests read as one.
-/// </remarks>
+/// <remarks>The input is untrusted, so every length is checked. Unknown fields are skipped, as protobuf requires. All
+/// spans point into the request. Concatenated requests are read as one.</remarks>
 public ref struct PushRequestReader
 {
     private const string LabelsFault = "labels that are not a string";
@@ -44,7 +43,8 @@ public ref struct PushRequestReader
         Fault = "";
     }
 
-    /// <summary>It leaves <see cref="Labels"/> empty, and so walks each stream once, not twice.</summary>
+    /// <summary>If set, the reader leaves <see cref="Labels"/> empty, and so scans each stream once instead of
+    /// twice.</summary>
     internal bool SkipsLabels { get; init; }
 
     /// <summary>Name of the current stream, <c>{a="b"}</c> in UTF-8; empty when the stream has none.</summary>
@@ -56,16 +56,16 @@ public ref struct PushRequestReader
     /// <summary>Line of the current entry.</summary>
     public ReadOnlySpan<byte> Line { get; private set; }
 
-    /// <summary>The current entry's content as it stands on the wire, without its tag and length.</summary>
+    /// <summary>The current entry in protobuf encoding, without its tag and length.</summary>
     public ReadOnlySpan<byte> EntryContent { get; private set; }
 
     /// <summary>Walks the current entry's structured metadata.</summary>
     public readonly MetadataReader Metadata => new(EntryContent);
 
-    /// <summary>What is wrong, "" unless <see cref="PushToken.Fault"/> was returned.</summary>
+    /// <summary>The error message. Empty unless <see cref="PushToken.Fault"/> was returned.</summary>
     public string Fault { get; private set; }
 
-    /// <summary>Offset in the request of the fault, or of what is read next.</summary>
+    /// <summary>The offset in the request of the error, or of the next field to read.</summary>
     public int Offset { get; private set; }
 
     /// <summary>Goes to the next stream or entry.</summary>
@@ -99,7 +99,8 @@ public ref struct PushRequestReader
         }
     }
 
-    /// <summary>Finds the labels first: they may stand behind the entries, and the last ones count.</summary>
+    /// <summary>Begins a stream by finding its labels. They may come after the entries, and if the field is repeated,
+    /// the last one wins.</summary>
     private PushToken ReadStream()
     {
         _entriesStart = _streams.BytesOffset;
@@ -158,8 +159,8 @@ public ref struct PushRequestReader
         return Fail("a malformed entry");
     }
 
-    /// <summary>The way of nearly all entries: a time between 1978 and 2106, then a line of less than 16 KiB, and
-    /// nothing else. A writer of a fleet reads every entry to check it.</summary>
+    /// <summary>The fast path for nearly all entries: a time between 1978 and 2106, then a line of less than 16 KiB,
+    /// and nothing else. It matters because a fleet's writer reads every entry to validate it.</summary>
     private bool TryReadUsualEntry(ReadOnlySpan<byte> entry)
     {
         const int TimeTag = 0x0a, SecondsTag = 0x08, NanosTag = 0x10, LineTag = 0x12, NanosAt = 9;
@@ -177,7 +178,7 @@ public ref struct PushRequestReader
     }
 
     /// <param name="source">At least 8 bytes.</param>
-    /// <returns>False unless it has just so many bytes, at most 5.</returns>
+    /// <returns>False unless the varint is exactly <paramref name="bytes"/> long, which must be 1 to 5.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryReadShortVarint(ReadOnlySpan<byte> source, int bytes, out long value)
     {

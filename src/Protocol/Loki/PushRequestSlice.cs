@@ -2,7 +2,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Loki;
 
-/// <summary>Cuts a range of entries out of a request: to resend halves, and to keep what was refused.</summary>
+/// <summary>Extracts entries from a request, to resend it in halves or to keep the entries that were
+/// rejected.</summary>
 public static class PushRequestSlice
 {
     /// <summary>Counts the streams and entries of a request.</summary>
@@ -23,7 +24,8 @@ public static class PushRequestSlice
         }
     }
 
-    /// <summary>Writes the request of only the entries from <paramref name="first"/> on.</summary>
+    /// <summary>Writes a request with only <paramref name="count"/> entries, starting at
+    /// <paramref name="first"/>.</summary>
     /// <param name="request">A request that <see cref="TryCount"/> accepts.</param>
     /// <param name="destination">At least as long as the request: a part is never longer than the whole.</param>
     /// <returns>Bytes written; 0 when the range is empty.</returns>
@@ -31,11 +33,11 @@ public static class PushRequestSlice
     public static int Write(ReadOnlySpan<byte> request, int first, int count, Span<byte> destination) =>
         Write(request, first, count, default, destination);
 
-    /// <summary>Writes the request of only the entries that are wanted.</summary>
+    /// <summary>Writes a request with only the selected entries.</summary>
     /// <param name="request">A request that <see cref="TryCount"/> accepts.</param>
-    /// <param name="wanted">One value an entry.</param>
+    /// <param name="wanted">One flag for each entry.</param>
     /// <param name="destination">At least as long as the request.</param>
-    /// <returns>Bytes written; 0 when none is wanted.</returns>
+    /// <returns>The number of bytes written; 0 if no entry is selected.</returns>
     /// <exception cref="ArgumentException">The request is malformed.</exception>
     public static int Write(ReadOnlySpan<byte> request, ReadOnlySpan<bool> wanted, Span<byte> destination) =>
         Write(request, 0, wanted.Length, wanted, destination);

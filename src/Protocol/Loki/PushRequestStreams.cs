@@ -3,7 +3,7 @@ using Weir.Protocol.Protobuf;
 namespace Weir.Protocol.Loki;
 
 /// <summary>Walks the streams of a Loki <c>PushRequest</c> without their entries.</summary>
-/// <remarks>It takes the first labels of a stream, where Weir writes them.</remarks>
+/// <remarks>Uses the first labels field of each stream, which is where Weir writes the labels.</remarks>
 internal ref struct PushRequestStreams(ReadOnlySpan<byte> request)
 {
     private readonly ReadOnlySpan<byte> _request = request;
@@ -12,7 +12,7 @@ internal ref struct PushRequestStreams(ReadOnlySpan<byte> request)
     /// <summary>Name of the current stream, <c>{a="b"}</c> in UTF-8.</summary>
     public ReadOnlySpan<byte> Labels { get; private set; }
 
-    /// <summary>The current stream with its entries: a request by itself.</summary>
+    /// <summary>The current stream with its entries. These bytes are a valid request by themselves.</summary>
     public ReadOnlySpan<byte> Whole { get; private set; }
 
     /// <returns>False at the end, and at malformed bytes.</returns>

@@ -6,13 +6,11 @@ using Weir.Protocol.Time;
 
 namespace Weir.Protocol.Loki;
 
-/// <summary>Writes Loki's <c>PushRequest</c> field by field into the caller's memory. Allocates nothing, save
-/// <see cref="MetadataOf"/>.</summary>
-/// <remarks>
-/// A stream's length stands before its entries, so a writer adds up <see cref="EntryBytes"/> first, then writes
-/// <see cref="WriteStreamHeader"/> and, right behind it, each entry. Requests written one after the other are one
-/// request: the repeated fields append, the same stream may occur several times.
-/// </remarks>
+/// <summary>Writes Loki's <c>PushRequest</c> field by field into the caller's memory. Only <see cref="MetadataOf"/>
+/// allocates.</summary>
+/// <remarks>A stream's length precedes its entries. So the caller first adds up <see cref="EntryBytes"/>, then calls
+/// <see cref="WriteStreamHeader"/>, and then writes each entry directly after it. Concatenated requests form one valid
+/// request, in which the same stream may occur several times.</remarks>
 /// <seealso href="docs/formats/fragment.md"/>
 public static class PushRequestWriter
 {
@@ -46,7 +44,7 @@ public static class PushRequestWriter
     public static int StreamHeaderBytes(int labelsLength, int entriesBytes) =>
         StreamBytes(labelsLength, entriesBytes) - entriesBytes;
 
-    /// <summary>Writes what precedes a stream's entries.</summary>
+    /// <summary>Writes the header that precedes a stream's entries.</summary>
     /// <param name="destination">At least <see cref="StreamHeaderBytes"/>.</param>
     /// <param name="labels">The stream's name, <c>{a="b", c="d"}</c> in UTF-8.</param>
     /// <returns>Bytes written.</returns>
@@ -80,7 +78,8 @@ public static class PushRequestWriter
     public static int MetadataBytes(int nameLength, int valueLength) =>
         FieldWriter.Bytes(FieldWriter.Bytes(nameLength) + FieldWriter.Bytes(valueLength));
 
-    /// <summary>Writes a pair of structured metadata as a field of its entry; several stand in a row.</summary>
+    /// <summary>Writes one pair of structured metadata as a field of its entry. Several pairs can be
+    /// concatenated.</summary>
     /// <param name="destination">At least <see cref="MetadataBytes"/>.</param>
     /// <returns>Bytes written.</returns>
     public static int WriteMetadata(Span<byte> destination, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
@@ -91,7 +90,8 @@ public static class PushRequestWriter
         return written + FieldWriter.Write(destination[written..], ValueField, value);
     }
 
-    /// <summary>A pair of structured metadata in the form of <see cref="WriteMetadata"/>, for many entries.</summary>
+    /// <summary>Encodes a pair of structured metadata as <see cref="WriteMetadata"/> does, into an array that many
+    /// entries can share.</summary>
     public static byte[] MetadataOf(string name, string value)
     {
         var (nameBytes, valueBytes) = (Encoding.UTF8.GetBytes(name), Encoding.UTF8.GetBytes(value));
@@ -111,14 +111,16 @@ public static class PushRequestWriter
         (seconds == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)seconds))
         + (nanos == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)nanos));
 
-    /// <param name="following">So many bytes are written behind it later, at the least.</param>
+    /// <param name="following">The minimum number of bytes that the caller writes after this field. With 8 or more, a
+    /// wide store may overrun the field.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int WriteNumber(Span<byte> destination, int field, long number, int following)
     {
         if (number == 0) return 0;
         if (following >= sizeof(long) && number >> 35 == 0)
         {
-            // Tag and up to five groups of 7 bits with one move. All groups but the last say that more follow.
+            // Writes the tag and up to five 7-bit groups with one store. All groups but the last have the continuation
+            // bit.
             var bytes = Varint.Bytes((ulong)number);
             var groups = number & 0x7f | (number & 0x7fL << 7) << 1 | (number & 0x7fL << 14) << 2
                 | (number & 0x7fL << 21) << 3 | (number & 0x7fL << 28) << 4;
@@ -131,7 +133,8 @@ public static class PushRequestWriter
         return FieldWriter.TagBytes + Varint.Write(destination[FieldWriter.TagBytes..], (ulong)number);
     }
 
-    /// <summary>Nanoseconds are counted forwards from the second below, before 1970 too.</summary>
+    /// <summary>Splits a timestamp into seconds and nanoseconds. The nanoseconds are never negative, even before
+    /// 1970.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static (long Seconds, long Nanos) Split(long timestamp)
     {

@@ -10,13 +10,13 @@ public ref struct ExportRecordReader(ReadOnlySpan<byte> request)
     private FieldReader _scopes;
     private FieldReader _records;
 
-    /// <summary>A record as it stands on the wire, without its tag and length.</summary>
+    /// <summary>The current record in protobuf encoding, without its tag and length.</summary>
     public ReadOnlySpan<byte> Record { get; private set; }
 
-    /// <summary>The walk stopped at a fault.</summary>
+    /// <summary>Whether reading stopped at malformed bytes.</summary>
     public bool IsMalformed { get; private set; }
 
-    /// <returns>False when there is none left, and at a fault.</returns>
+    /// <returns>False if there are no more records, or the request is malformed.</returns>
     public bool TryRead()
     {
         while (!IsMalformed)

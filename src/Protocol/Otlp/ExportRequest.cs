@@ -4,13 +4,13 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>What an export request holds.</summary>
-/// <param name="Items">Log records, data points or spans.</param>
-/// <param name="Oldest">Earliest time, nanoseconds since the Unix epoch; 0 where there is none.</param>
-/// <param name="Newest">Latest time, likewise.</param>
+/// <summary>The item count and the time range of an export request.</summary>
+/// <param name="Items">The number of log records, data points or spans.</param>
+/// <param name="Oldest">The earliest time in nanoseconds since the Unix epoch, or 0 if no item has a time.</param>
+/// <param name="Newest">The latest time in nanoseconds since the Unix epoch, or 0 if no item has a time.</param>
 public readonly record struct ExportFacts(int Items, long Oldest, long Newest);
 
-/// <summary>Checks an export request from end to end, allocating nothing.</summary>
+/// <summary>Validates a whole OTLP export request without allocating.</summary>
 /// <remarks>
 /// Logs, metrics and traces are laid out alike: resources hold scopes, scopes hold records. Unknown fields are skipped,
 /// as protobuf asks.
@@ -18,14 +18,15 @@ public readonly record struct ExportFacts(int Items, long Oldest, long Newest);
 /// <seealso href="docs/formats/fragment.md"/>
 public static class ExportRequest
 {
-    /// <summary>Messages within messages, the request among them. What other readers of protobuf allow.</summary>
+    /// <summary>The maximum nesting depth of messages, including the request itself. Other protobuf parsers have the
+    /// same limit.</summary>
     public const int DepthMax = 100;
 
     internal const int ResourcesField = 1; // of the request
     internal const int ScopesField = 2; // of a resource's records
     internal const int ItemsField = 2; // of a scope's records
 
-    /// <param name="fault">What is wrong and at which byte; "" where nothing is.</param>
+    /// <param name="fault">The error message with its byte offset, or "" on success.</param>
     /// <returns>False when the request is malformed.</returns>
     public static bool TryInspect(
         OtlpSignal signal, ReadOnlySpan<byte> request, out ExportFacts facts, out string fault) =>
@@ -62,7 +63,8 @@ public static class ExportRequest
             var (time, otherTime) = (0UL, 0UL);
             for (var at = 0; at < message.Length;)
             {
-                // The way of nearly all fields: a known one with a tag of one byte, and a length of one or two.
+                // The fast path for nearly all fields: a known field with a one-byte tag, and a length of one or two
+                // bytes.
                 var field = shape.FindByTag(message[at]);
                 if (field?.WireType == WireType.Bytes
                     && FieldReader.TryReadNearLength(message, at + 1, out var from, out var length))
@@ -91,7 +93,7 @@ public static class ExportRequest
             return true;
         }
 
-        /// <param name="shape">Null: a later version of OTLP has it, or none.</param>
+        /// <param name="shape">Null for an unknown field, which may come from a later version of OTLP.</param>
         /// <param name="start">Where the field begins in the request.</param>
         private bool CheckField(in FieldReader field, FieldShape? shape, int start, int depth)
         {

@@ -2,11 +2,12 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>Cuts records out of an export request: to send in parts what is too large at once.</summary>
-/// <remarks>A record is what <see cref="ExportRecordReader"/> calls one.</remarks>
+/// <summary>Extracts records from an export request, so that an oversized request can be sent in parts.</summary>
+/// <remarks>A record is a log record, a span, or a metric with all its points, as in
+/// <see cref="ExportRecordReader"/>.</remarks>
 public static class ExportRequestSlice
 {
-    // Request, resource, scope: the message whose repeated field is copied record by record.
+    // The nesting level of the scope (request, resource, scope), whose repeated field is copied record by record.
     private const int RecordsLevel = 3;
 
     /// <summary>Counts the records of a request.</summary>
@@ -20,7 +21,8 @@ public static class ExportRequestSlice
     }
 
     /// <summary>How many records from <paramref name="first"/> on fit into a part.</summary>
-    /// <param name="bytesMax">Of the records themselves; one is always taken.</param>
+    /// <param name="bytesMax">The limit for the size of the records alone. The first record is included even if it is
+    /// larger.</param>
     public static int CountWithin(ReadOnlySpan<byte> request, int first, int bytesMax)
     {
         var (index, bytes) = (0, 0);
@@ -35,9 +37,9 @@ public static class ExportRequestSlice
         return Math.Max(index - first, 0);
     }
 
-    /// <summary>Writes the request of only the records from <paramref name="first"/> on. Resources and scopes without
-    /// any are left out.</summary>
-    /// <param name="request">A whole one.</param>
+    /// <summary>Writes a request with only <paramref name="count"/> records, starting at <paramref name="first"/>.
+    /// Resources and scopes without any of these records are left out.</summary>
+    /// <param name="request">A well-formed request.</param>
     /// <param name="destination">At least as long as the request: a part is never longer than the whole.</param>
     /// <returns>Bytes written; 0 when the range is empty.</returns>
     public static int Write(ReadOnlySpan<byte> request, int first, int count, Span<byte> destination)
@@ -47,10 +49,10 @@ public static class ExportRequestSlice
         return range.Taken == 0 ? 0 : written;
     }
 
-    /// <summary>Writes the request of only the records that are wanted.</summary>
-    /// <param name="wanted">One value a record.</param>
-    /// <param name="destination">Likewise.</param>
-    /// <returns>Bytes written; 0 when none is wanted.</returns>
+    /// <summary>Writes a request with only the selected records.</summary>
+    /// <param name="wanted">One flag for each record.</param>
+    /// <param name="destination">At least as long as the request.</param>
+    /// <returns>The number of bytes written; 0 if no record is selected.</returns>
     public static int Write(ReadOnlySpan<byte> request, ReadOnlySpan<bool> wanted, Span<byte> destination)
     {
         var selection = new Selection { Count = wanted.Length, Wanted = wanted };
@@ -90,8 +92,9 @@ public static class ExportRequestSlice
             return written;
         }
 
-        /// <summary>The length before the content is known after it: its place is what the whole one takes, and the
-        /// content moves up where less is needed.</summary>
+        /// <summary>Copies the selected records of a nested message. The new length is only known afterwards, so this
+        /// reserves the size of the original length prefix, and moves the content if the new prefix is
+        /// shorter.</summary>
         private int CopyNested(int field, ReadOnlySpan<byte> content, int level, Span<byte> destination)
         {
             var before = Taken;

@@ -3,17 +3,18 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>What a receiver says of a request that it has taken.</summary>
-/// <param name="Rejected">Records that it has not taken, and will not; it does not say which.</param>
-/// <param name="Message">Why, or a warning; "" for nothing.</param>
+/// <summary>An OTLP receiver's response to a request that it has accepted, fully or in part.</summary>
+/// <param name="Rejected">The number of records that were permanently rejected. The response does not say which
+/// ones.</param>
+/// <param name="Message">The reason for the rejection, or a warning. May be empty.</param>
 public readonly record struct ExportResponse(long Rejected, string Message)
 {
     private const int PartialSuccessField = 1;
     private const int RejectedField = 1;
     private const int MessageField = 2;
 
-    /// <param name="bytes">Empty where all was taken.</param>
-    /// <returns>False when it is malformed.</returns>
+    /// <param name="bytes">Empty if all records were accepted.</param>
+    /// <returns>False if the response is malformed.</returns>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out ExportResponse response)
     {
         response = new ExportResponse(0, "");

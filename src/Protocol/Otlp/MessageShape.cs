@@ -4,7 +4,7 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>What a field of an OTLP message holds, on the wire and in JSON.</summary>
+/// <summary>The type of a field of an OTLP message, in protobuf and in JSON.</summary>
 internal enum FieldContent : byte
 {
     /// <summary>A varint; in JSON a number.</summary>
@@ -34,8 +34,8 @@ internal enum FieldContent : byte
     Message,
 }
 
-/// <param name="Name">As JSON has it.</param>
-/// <param name="Shape">Of a message.</param>
+/// <param name="Name">The name of the field in JSON.</param>
+/// <param name="Shape">The shape of the nested message, if the field is a message.</param>
 internal sealed record FieldShape(
     int Number, string Name, FieldContent Content, bool IsRepeated = false, MessageShape? Shape = null)
 {
@@ -56,29 +56,30 @@ internal sealed record FieldShape(
     /// <summary>For an enum: the names of its values, indexed by number. JSON may have either.</summary>
     public string[] EnumNames { get; init; } = [];
 
-    /// <summary>Repeated numbers may stand in one field.</summary>
+    /// <summary>Whether the field is a repeated number, which protobuf may encode in packed form.</summary>
     public bool CanBePacked => IsRepeated && WireType != WireType.Bytes;
 }
 
 /// <summary>The fields of one kind of message.</summary>
 internal sealed class MessageShape
 {
-    /// <summary>Above the tags of one byte.</summary>
+    /// <summary>The first tag value that needs more than one byte.</summary>
     private const int TagEnd = 0x80;
 
     private readonly FieldShape?[] _byTag = new FieldShape?[TagEnd];
     private FieldShape?[] _byNumber = [];
 
-    /// <summary>Of a log record, a data point or a span: the field with its time. 0: the message is no such
-    /// thing.</summary>
+    /// <summary>For a log record, a data point or a span: the number of the field with its time. 0 for other
+    /// messages.</summary>
     public int TimeField { get; init; }
 
-    /// <summary>Counts where <see cref="TimeField"/> is absent; 0: there is none.</summary>
+    /// <summary>The field to use if <see cref="TimeField"/> is absent, or 0 if there is no fallback.</summary>
     public int OtherTimeField { get; init; }
 
     public IReadOnlyList<FieldShape> Fields { get; private set; } = [];
 
-    /// <summary>Set once: messages may hold themselves.</summary>
+    /// <summary>Sets the fields, once. This is separate from the constructor because messages can be
+    /// recursive.</summary>
     public MessageShape With(params FieldShape[] fields)
     {
         Fields = fields;
@@ -92,10 +93,10 @@ internal sealed class MessageShape
         return this;
     }
 
-    /// <summary>The field that a tag of one byte begins, with its own wire type.</summary>
-    /// <returns>Null: it is no such tag.</returns>
+    /// <summary>Finds the field for a one-byte tag. The tag must have the field's own wire type.</summary>
+    /// <returns>Null if no field has this tag.</returns>
     public FieldShape? FindByTag(byte tag) => tag < TagEnd ? _byTag[tag] : null;
 
-    /// <returns>Null: a later version of OTLP has it, or none.</returns>
+    /// <returns>Null for an unknown field, which may come from a later version of OTLP.</returns>
     public FieldShape? Find(int number) => (uint)number < (uint)_byNumber.Length ? _byNumber[number] : null;
 }

@@ -5,7 +5,7 @@ public readonly record struct OtlpAttributes(OtlpMessage Owner, int Field)
 {
     public int Count => Owner.Messages(Field).Count();
 
-    /// <summary>As objects: see <see cref="OtlpValue"/>.</summary>
+    /// <summary>All attributes, with their values as objects: see <see cref="OtlpValue"/>.</summary>
     public IEnumerable<KeyValuePair<string, object?>> All
     {
         get
@@ -17,7 +17,7 @@ public readonly record struct OtlpAttributes(OtlpMessage Owner, int Field)
 
     public bool Has(string key) => Find(key) is not null;
 
-    /// <returns>Null where there is none.</returns>
+    /// <returns>Null if there is no attribute with this key.</returns>
     public object? Get(string key) => OtlpValue.Read(Find(key)?.Message(OtlpValue.ValueField));
 
     public void Set(string key, object? value)
@@ -26,14 +26,14 @@ public readonly record struct OtlpAttributes(OtlpMessage Owner, int Field)
         else Owner.Add(Field, OtlpValue.Pair(key, value));
     }
 
-    /// <returns>Whether there was one.</returns>
+    /// <returns>Whether an attribute was removed.</returns>
     public bool Remove(string key) => Owner.RemoveAll(Field, pair => pair.IsText(OtlpValue.KeyField, key)) > 0;
 
-    /// <returns>How many.</returns>
+    /// <returns>The number of attributes that were removed.</returns>
     public int RemoveAll(Predicate<string> isUnwanted) =>
         Owner.RemoveAll(Field, pair => isUnwanted(pair.Text(OtlpValue.KeyField)));
 
-    /// <summary>Replaces all of them.</summary>
+    /// <summary>Replaces all attributes.</summary>
     public void Replace(IEnumerable<KeyValuePair<string, object?>> pairs)
     {
         KeyValuePair<string, object?>[] all = [.. pairs];

@@ -7,19 +7,19 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>Turns an export request in JSON into protobuf, so that all behind it knows one form only.</summary>
-/// <remarks>64-bit numbers may be strings, ids are hexadecimal, enums are numbers or names. Names are camelCase or
-/// snake_case, unknown members are skipped, and invalid Unicode becomes U+FFFD. Reused by one owner: it keeps its
-/// buffers.</remarks>
+/// <summary>Converts an export request from JSON to protobuf, so that later steps handle only one format.</summary>
+/// <remarks>64-bit numbers may be strings, ids are hexadecimal, and enums are numbers or names. Names are camelCase or
+/// snake_case, unknown members are skipped, and invalid Unicode becomes U+FFFD. An instance reuses its buffers, and is
+/// not thread-safe.</remarks>
 public sealed class OtlpJson
 {
     // A value within a value takes up to four levels: two objects, an array and an object.
     private static readonly JsonReaderOptions Options = new() { MaxDepth = ExportRequest.DepthMax * 4 };
 
-    private readonly List<FieldBuffer> _buffers = []; // one a level
+    private readonly List<FieldBuffer> _buffers = []; // one for each nesting level
 
-    /// <param name="fault">What is wrong and at which byte; "" where nothing is.</param>
-    /// <returns>False when the body is malformed. Else <see cref="Request"/> has it.</returns>
+    /// <param name="fault">The error message with its byte offset, or "" on success.</param>
+    /// <returns>False if the body is malformed. Otherwise the result is in <see cref="Request"/>.</returns>
     public bool TryConvert(OtlpSignal signal, ReadOnlySpan<byte> json, out string fault)
     {
         var repaired = TextRepair.RepairJson(json);
@@ -29,7 +29,7 @@ public sealed class OtlpJson
         {
             reader.Read();
             fault = ReadMessage(ref reader, OtlpShapes.Of(signal), 0);
-            if (fault.Length == 0) reader.Read(); // throws when anything but space follows
+            if (fault.Length == 0) reader.Read(); // throws if anything but whitespace follows
             else fault = $"{fault} at byte {reader.TokenStartIndex}";
         }
         catch (JsonException malformed)
@@ -40,7 +40,7 @@ public sealed class OtlpJson
         return fault.Length == 0;
     }
 
-    /// <summary>Valid until the next call.</summary>
+    /// <summary>The converted request, which is valid until the next conversion.</summary>
     public ReadOnlySpan<byte> Request => _buffers[0].Written;
 
     /// <summary>Whether the last body had invalid Unicode.</summary>
@@ -151,7 +151,7 @@ public sealed class OtlpJson
             return true;
         }
 
-        // What is above the largest signed number is a fixed one without a sign.
+        // A number above long.MaxValue can only be an unsigned 64-bit value.
         ulong bits;
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
             bits = (ulong)number;

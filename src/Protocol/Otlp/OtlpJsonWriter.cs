@@ -8,7 +8,7 @@ using Weir.Protocol.Protobuf;
 namespace Weir.Protocol.Otlp;
 
 /// <summary>Writes export requests and their records as OTLP's JSON.</summary>
-/// <remarks>Reads what <see cref="ExportRequest.TryInspect"/> has checked.</remarks>
+/// <remarks>The input must have been validated by <see cref="ExportRequest.TryInspect"/>.</remarks>
 public static class OtlpJsonWriter
 {
     private static readonly JsonWriterOptions Options = new()
@@ -17,8 +17,8 @@ public static class OtlpJsonWriter
         MaxDepth = ExportRequest.DepthMax * 4,
     };
 
-    /// <param name="record">As <see cref="ExportRecordReader"/> has it.</param>
-    /// <returns>One line.</returns>
+    /// <param name="record">A record from <see cref="ExportRecordReader"/>.</param>
+    /// <returns>The JSON on a single line.</returns>
     public static string RecordText(OtlpSignal signal, ReadOnlySpan<byte> record)
     {
         var shape = OtlpShapes.Of(signal).Find(ExportRequest.ResourcesField)!.Shape!
@@ -40,7 +40,7 @@ public static class OtlpJsonWriter
                 if (fields.Field != field.Number) continue;
                 if (!isOpen) writer.WritePropertyName(field.Name);
                 if (!isOpen && field.IsRepeated) writer.WriteStartArray();
-                else if (isOpen && !field.IsRepeated) break; // a writer repeats no such field
+                else if (isOpen && !field.IsRepeated) break; // encoders do not repeat a singular field
                 isOpen = true;
                 if (field.CanBePacked && fields.Type == WireType.Bytes) WritePacked(writer, fields.Bytes, field);
                 else if (field.Content == FieldContent.Message) Write(writer, fields.Bytes, field.Shape!);

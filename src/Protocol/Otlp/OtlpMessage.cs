@@ -4,44 +4,44 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>A message whose fields can be read and changed. Fields are read when somebody asks for them: what nobody
-/// looks into stays as it came, and so does what a later version of OTLP added.</summary>
-/// <remarks>Reads what <see cref="ExportRequest.TryInspect"/> has checked.</remarks>
+/// <summary>A protobuf message whose fields can be read and changed. Fields are parsed on first access. Parts that are
+/// never accessed keep their original bytes, as do fields from later versions of OTLP.</summary>
+/// <remarks>The input must have been validated by <see cref="ExportRequest.TryInspect"/>.</remarks>
 public sealed class OtlpMessage
 {
     private readonly ReadOnlyMemory<byte> _source;
-    private List<Field>? _fields; // null while nobody has looked
+    private List<Field>? _fields; // null until a field is accessed
     private bool _isChanged;
-    private int _length; // set by Settle, as the next
+    private int _length; // this field and the next are set by Settle
     private bool _isAsItCame;
 
-    /// <summary>An empty one.</summary>
+    /// <summary>Creates an empty message.</summary>
     public OtlpMessage()
     {
         _fields = [];
         _isChanged = true;
     }
 
-    /// <param name="source">Must not change as long as this is in use.</param>
+    /// <param name="source">Must not change while the message is in use.</param>
     public OtlpMessage(ReadOnlyMemory<byte> source) => _source = source;
 
     private Span<Field> Fields => CollectionsMarshal.AsSpan(_fields ??= Parse(_source));
 
     public bool Has(int field) => IndexOf(field) >= 0;
 
-    /// <returns>The bits of a number, whatever its form; 0 where there is none.</returns>
+    /// <returns>The raw bits of a numeric field of any type, or 0 if the field is missing.</returns>
     public ulong Number(int field) => IndexOf(field) is var at and >= 0 ? Fields[at].Number : 0;
 
-    /// <returns>0 where there is none.</returns>
+    /// <returns>0 if the field is missing.</returns>
     public double Double(int field) => BitConverter.UInt64BitsToDouble(Number(field));
 
-    /// <returns>Of a string or bytes; empty where there is none.</returns>
+    /// <returns>The content of a string or bytes field. Empty if the field is missing.</returns>
     public ReadOnlyMemory<byte> Bytes(int field) => IndexOf(field) is var at and >= 0 ? Fields[at].Bytes : default;
 
-    /// <returns>"" where there is none.</returns>
+    /// <returns>Empty if the field is missing.</returns>
     public string Text(int field) => Encoding.UTF8.GetString(Bytes(field).Span);
 
-    /// <summary>Whether a string field has this text, without making a string of it.</summary>
+    /// <summary>Whether a string field equals the text. For ASCII text, no string is allocated.</summary>
     public bool IsText(int field, string text)
     {
         var bytes = Bytes(field).Span;
@@ -49,21 +49,22 @@ public sealed class OtlpMessage
             || (bytes.Length > text.Length && !Ascii.IsValid(text) && Encoding.UTF8.GetString(bytes) == text);
     }
 
-    /// <returns>The message in a field; null where there is none.</returns>
+    /// <returns>The message in a field, or null if the field is missing.</returns>
     public OtlpMessage? Message(int field) => IndexOf(field) is var at and >= 0 ? MessageAt(at) : null;
 
-    /// <summary>The message in a field; a new one where there was none.</summary>
+    /// <summary>Returns the message in a field, and adds an empty one if the field is missing.</summary>
     public OtlpMessage GetOrAdd(int field) => Message(field) ?? Add(field);
 
-    /// <summary>All messages of a repeated field, in their order. The message must not be changed meanwhile.</summary>
+    /// <summary>All messages of a repeated field, in order. This message must not be changed during the
+    /// enumeration.</summary>
     public IEnumerable<OtlpMessage> Messages(int field)
     {
         for (var i = 0; i < Fields.Length; i++)
             if (Fields[i].Id == field) yield return MessageAt(i);
     }
 
-    /// <summary>All numbers of a repeated field, packed or not, by their bits.</summary>
-    /// <param name="type">Of one number.</param>
+    /// <summary>The raw bits of all numbers of a repeated field, whether it is packed or not.</summary>
+    /// <param name="type">The wire type of a single number.</param>
     public List<ulong> Numbers(int field, WireType type)
     {
         var numbers = new List<ulong>();
@@ -85,7 +86,7 @@ public sealed class OtlpMessage
         return added;
     }
 
-    /// <param name="message">Must not be a part of another one that is still in use.</param>
+    /// <param name="message">Must not be part of another message that is still in use.</param>
     public void Add(int field, OtlpMessage message) =>
         Append(new Field { Id = field, Type = WireType.Bytes, Message = message });
 
@@ -101,7 +102,7 @@ public sealed class OtlpMessage
 
     public void SetText(int field, string text) => SetBytes(field, Encoding.UTF8.GetBytes(text));
 
-    /// <param name="bytes">Must not change as long as this is in use.</param>
+    /// <param name="bytes">Must not change while the message is in use.</param>
     public void SetBytes(int field, ReadOnlyMemory<byte> bytes) =>
         Set(new Field { Id = field, Type = WireType.Bytes, Bytes = bytes });
 
@@ -116,7 +117,7 @@ public sealed class OtlpMessage
     }
 
     /// <summary>Removes messages from a repeated field.</summary>
-    /// <returns>How many.</returns>
+    /// <returns>The number of messages that were removed.</returns>
     public int RemoveAll(int field, Predicate<OtlpMessage> isUnwanted)
     {
         var kept = 0;
@@ -133,9 +134,10 @@ public sealed class OtlpMessage
         return count - kept;
     }
 
-    /// <summary>Adds up how long the message is now. Comes before <see cref="Write"/>.</summary>
-    /// <param name="isChanged">It differs from what it was made of.</param>
-    /// <returns>Bytes.</returns>
+    /// <summary>Computes the current encoded length of the message. Must be called before
+    /// <see cref="Write"/>.</summary>
+    /// <param name="isChanged">Whether the message differs from the bytes that it was created from.</param>
+    /// <returns>The length in bytes.</returns>
     public int Settle(out bool isChanged)
     {
         isChanged = _isChanged;
@@ -159,7 +161,7 @@ public sealed class OtlpMessage
         return _length = _isAsItCame ? _source.Length : length;
     }
 
-    /// <param name="destination">At least as long as <see cref="Settle"/> said.</param>
+    /// <param name="destination">At least as long as the result of <see cref="Settle"/>.</param>
     /// <returns>Bytes written.</returns>
     public int Write(Span<byte> destination)
     {
@@ -238,7 +240,8 @@ public sealed class OtlpMessage
         while (FieldReader.TryReadPacked(ref packed, type, out var number)) numbers.Add(number);
     }
 
-    /// <returns>Of several fields the last counts, as protobuf asks.</returns>
+    /// <returns>The index of the field's last occurrence, which wins in protobuf, or -1 if the field is
+    /// missing.</returns>
     private int IndexOf(int field)
     {
         var fields = Fields;
@@ -262,7 +265,7 @@ public sealed class OtlpMessage
 
     private void Append(in Field field)
     {
-        _ = Fields; // reads what there is
+        _ = Fields; // parses the existing fields
         _fields!.Add(field);
         _isChanged = true;
     }
@@ -273,6 +276,6 @@ public sealed class OtlpMessage
         public WireType Type;
         public ulong Number;
         public ReadOnlyMemory<byte> Bytes;
-        public OtlpMessage? Message; // in place of the bytes, once somebody has looked
+        public OtlpMessage? Message; // replaces Bytes once the nested message is accessed
     }
 }

@@ -1,6 +1,6 @@
 namespace Weir.Protocol.Otlp;
 
-/// <summary>Paths of the calls of gRPC that export a signal.</summary>
+/// <summary>The paths of the gRPC calls that export each signal.</summary>
 public static class OtlpServices
 {
     public const string Logs = "/opentelemetry.proto.collector.logs.v1.LogsService/Export";

@@ -2,7 +2,8 @@ using Weir.Protocol.Fragments;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>What an OTLP request carries. The requests of a signal join: each is one repeated field.</summary>
+/// <summary>The kind of data in an OTLP request. Requests of the same signal can be concatenated, because each consists
+/// of one repeated field.</summary>
 public enum OtlpSignal : byte
 {
     Logs,
@@ -10,10 +11,10 @@ public enum OtlpSignal : byte
     Traces,
 }
 
-/// <summary>Signals under the names that others have for them.</summary>
+/// <summary>Maps between OTLP signals, fragment kinds and destination ids.</summary>
 public static class OtlpSignals
 {
-    /// <param name="kind">Of a fragment of OTLP.</param>
+    /// <param name="kind">The kind of an OTLP fragment.</param>
     public static OtlpSignal Of(FragmentKind kind) => kind switch
     {
         FragmentKind.OtlpMetrics => OtlpSignal.Metrics,
@@ -21,7 +22,7 @@ public static class OtlpSignals
         _ => OtlpSignal.Logs,
     };
 
-    /// <summary>The destination that a component has for a signal: see <see cref="FragmentKinds.Of"/>.</summary>
+    /// <summary>The id of a component's destination for a signal: see <see cref="FragmentKinds.Of"/>.</summary>
     public static string DestinationOf(string component, OtlpSignal signal) => component + signal switch
     {
         OtlpSignal.Metrics => FragmentKinds.MetricsSuffix,

@@ -13,7 +13,7 @@ public static class OtlpValue
     internal const int BytesField = 7;
     internal const int ElementsField = 1; // of a list or a map
 
-    internal const int KeyField = 1; // of a pair, as the next
+    internal const int KeyField = 1; // this field and the next belong to a key-value pair
     internal const int ValueField = 2;
 
     /// <param name="value">An <c>AnyValue</c>; null for none.</param>
@@ -30,7 +30,7 @@ public static class OtlpValue
         return value.Message(MapField) is { } map ? ReadMap(map, ElementsField) : null;
     }
 
-    /// <summary>Reads pairs; of two with the same key the last counts.</summary>
+    /// <summary>Reads key-value pairs. If a key occurs twice, the last value wins.</summary>
     public static Dictionary<string, object?> ReadMap(OtlpMessage owner, int field)
     {
         var map = new Dictionary<string, object?>(StringComparer.Ordinal);
@@ -39,7 +39,7 @@ public static class OtlpValue
     }
 
     /// <returns>An <c>AnyValue</c>.</returns>
-    /// <exception cref="ArgumentException">It is no value of these kinds.</exception>
+    /// <exception cref="ArgumentException">The value has a type that OTLP cannot represent.</exception>
     public static OtlpMessage Write(object? value)
     {
         var message = new OtlpMessage();

@@ -10,7 +10,7 @@ namespace Weir.Protocol.Otlp;
 /// <summary>Values of OTLP as plain JSON.</summary>
 public static class OtlpValueJson
 {
-    // What Go leaves as it is: only what breaks a line of JSON is escaped.
+    // Escapes only the characters that would break a line of JSON, and leaves the others as they are, like Go.
     private static readonly JsonWriterOptions Options = new() { Encoder = LineJsonEncoder.Instance };
 
     public static string Write(object? value)
@@ -50,7 +50,7 @@ public static class OtlpValueJson
         }
     }
 
-    /// <param name="value">An <c>AnyValue</c> as it stands on the wire.</param>
+    /// <param name="value">An <c>AnyValue</c> in protobuf encoding.</param>
     public static void Write(Utf8JsonWriter writer, ReadOnlySpan<byte> value)
     {
         var (kind, number) = (0, 0UL);
@@ -58,7 +58,7 @@ public static class OtlpValueJson
         var fields = new FieldReader(value);
         while (fields.TryRead())
         {
-            if (fields.Field > OtlpValue.BytesField) continue; // of a later version
+            if (fields.Field > OtlpValue.BytesField) continue; // a field from a later version of OTLP
             (kind, number) = (fields.Field, fields.Number);
             bytes = fields.Bytes;
         }

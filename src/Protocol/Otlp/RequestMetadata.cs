@@ -2,22 +2,23 @@ using System.Runtime.CompilerServices;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>What a receiver knows of a request beside its telemetry. It holds no secret. All batches that are made of
-/// the request share it.</summary>
-/// <param name="headers">Their names are compared without regard to case.</param>
-/// <param name="username">Who the sender has proven to be; "" when nobody asked.</param>
+/// <summary>The headers and the user of a request that a receiver got. It contains no secrets, and is shared by all
+/// batches that are made from the request.</summary>
+/// <param name="headers">The request headers, with case-insensitive names.</param>
+/// <param name="username">The authenticated user. Empty if the receiver does not authenticate.</param>
 internal sealed class RequestMetadata(IReadOnlyDictionary<string, string> headers, string username)
 {
     private static readonly string[] SecretWords =
         ["auth", "cookie", "token", "secret", "passw", "credential", "session", "signature", "jwt", "apikey"];
 
-    private StrongBox<string?> _refusal = new(); // shared with all that are cut from it
+    private StrongBox<string?> _refusal = new(); // shared with the copies that Keep makes
 
     public IReadOnlyDictionary<string, string> Headers => headers;
 
     public string Username => username;
 
-    /// <summary>Why a component did not take the request. Its sender is told. Null: all took it.</summary>
+    /// <summary>Why a component rejected the request, which is reported to the sender. Null if all components accepted
+    /// it.</summary>
     public string? Refusal => _refusal.Value;
 
     /// <summary>Whether the name of a header says that it may carry a secret.</summary>
@@ -30,7 +31,7 @@ internal sealed class RequestMetadata(IReadOnlyDictionary<string, string> header
 
     public void Refuse(string why) => _refusal.Value ??= why;
 
-    /// <summary>The same with only these headers.</summary>
+    /// <summary>Returns a copy that has only the named headers.</summary>
     public RequestMetadata Keep(IReadOnlyList<string> names)
     {
         var kept = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);

@@ -23,13 +23,13 @@ public enum RpcCode
     Unauthenticated = 16,
 }
 
-/// <summary>What a receiver says of a request that it did not take: a <c>google.rpc.Status</c>.</summary>
-/// <param name="RetryAfter">When the sender may come again; null where it does not say.</param>
+/// <summary>A receiver's response to a request that it has rejected: a <c>google.rpc.Status</c>.</summary>
+/// <param name="RetryAfter">How long the sender should wait before a retry. Null if the status does not say.</param>
 public readonly record struct RpcStatus(RpcCode Code, string Message, TimeSpan? RetryAfter = null)
 {
     private const string RetryInfo = "type.googleapis.com/google.rpc.RetryInfo";
 
-    // Of the status, and of what it holds.
+    // The field numbers of the status and of its nested messages.
     private const int CodeField = 1;
     private const int MessageField = 2;
     private const int DetailsField = 3;
@@ -39,7 +39,7 @@ public readonly record struct RpcStatus(RpcCode Code, string Message, TimeSpan? 
     private const int SecondsField = 1;
     private const int NanosecondsField = 2;
 
-    /// <returns>False when it is malformed.</returns>
+    /// <returns>False if the status is malformed.</returns>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out RpcStatus status)
     {
         status = new RpcStatus(RpcCode.Ok, "");
@@ -97,7 +97,7 @@ public readonly record struct RpcStatus(RpcCode Code, string Message, TimeSpan? 
 
     private static TimeSpan DurationOf(ReadOnlySpan<byte> bytes)
     {
-        const ulong SecondsMax = 1_000_000_000; // thirty years: more is nonsense, and would not fit
+        const ulong SecondsMax = 1_000_000_000; // thirty years; a longer delay is nonsense, and could overflow
         var ticks = 0L;
         var fields = new FieldReader(bytes);
         while (fields.TryRead())

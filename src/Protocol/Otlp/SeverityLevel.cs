@@ -1,6 +1,6 @@
 namespace Weir.Protocol.Otlp;
 
-/// <summary>Names of the severity numbers of log records, as the label <c>level</c> has them.</summary>
+/// <summary>The names of the severity numbers of log records, as used in the label <c>level</c>.</summary>
 public static class SeverityLevel
 {
     /// <summary>The largest severity that has a name.</summary>

@@ -1,6 +1,6 @@
 namespace Weir.Protocol.Otlp;
 
-/// <summary>As OTLP numbers them.</summary>
+/// <summary>The kinds of spans, numbered as in OTLP.</summary>
 internal enum SpanKind : byte
 {
     Unspecified,
@@ -11,7 +11,7 @@ internal enum SpanKind : byte
     Consumer,
 }
 
-/// <summary>As OTLP numbers them.</summary>
+/// <summary>The status codes of spans, numbered as in OTLP.</summary>
 internal enum SpanStatus : byte
 {
     Unset,
@@ -19,15 +19,15 @@ internal enum SpanStatus : byte
     Error,
 }
 
-/// <summary>The words for kinds and statuses of spans, each by its number.</summary>
+/// <summary>The names of span kinds and statuses, indexed by their OTLP numbers.</summary>
 internal static class SpanWords
 {
-    /// <summary><c>Server</c>.</summary>
+    /// <summary>Names such as <c>Server</c>.</summary>
     public static readonly string[] Kinds = Enum.GetNames<SpanKind>();
 
-    /// <summary><c>SPAN_KIND_SERVER</c>.</summary>
+    /// <summary>Names such as <c>SPAN_KIND_SERVER</c>.</summary>
     public static readonly string[] KindConstants = [.. Kinds.Select(kind => $"SPAN_KIND_{kind.ToUpperInvariant()}")];
 
-    /// <summary><c>ERROR</c>.</summary>
+    /// <summary>Names such as <c>ERROR</c>.</summary>
     public static readonly string[] Statuses = [.. Enum.GetNames<SpanStatus>().Select(one => one.ToUpperInvariant())];
 }

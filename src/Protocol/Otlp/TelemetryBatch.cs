@@ -5,9 +5,10 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Protocol.Otlp;
 
-/// <summary>An OTLP export request on its way through a node: bytes as long as it is only passed on, messages once
-/// somebody reads or changes them.</summary>
-/// <remarks>One owner: posting hands it over, the last owner disposes. Not for use from two threads at once.</remarks>
+/// <summary>An OTLP export request that moves through a node. It stays encoded while it is only passed on, and is
+/// parsed when a component reads or changes it.</summary>
+/// <remarks>A batch has one owner at a time. Passing it on transfers ownership, and the last owner disposes it. Not
+/// thread-safe.</remarks>
 public sealed class TelemetryBatch : IBatch<TelemetryBatch>
 {
     private byte[] _bytes;
@@ -15,16 +16,16 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
     private ExportFacts _facts;
     private OtlpMessage? _opened;
 
-    /// <param name="bytes">Rented from the shared pool; given back when this is disposed.</param>
+    /// <param name="bytes">An array from the shared pool, which the batch returns when it is disposed.</param>
     /// <param name="length">Bytes of the request, which <see cref="ExportRequest.TryInspect"/> has checked.</param>
-    /// <param name="facts">What it found.</param>
+    /// <param name="facts">The result of <see cref="ExportRequest.TryInspect"/>.</param>
     public TelemetryBatch(OtlpSignal signal, byte[] bytes, int length, in ExportFacts facts)
     {
         Signal = signal;
         (_bytes, _length, _facts) = (bytes, length, facts);
     }
 
-    /// <summary>A request that was built here.</summary>
+    /// <summary>Creates a batch from a request that was built on this node.</summary>
     public TelemetryBatch(OtlpSignal signal, OtlpMessage request)
     {
         Signal = signal;
@@ -43,7 +44,7 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
         }
     }
 
-    /// <summary>The request as it is sent.</summary>
+    /// <summary>The encoded request, including any changes.</summary>
     public ReadOnlySpan<byte> Request
     {
         get
@@ -68,24 +69,26 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
     /// <inheritdoc/>
     public string Arrival { get; set; } = LedgerOutcome.Read;
 
-    /// <summary>Where the request came from; null where it was made here. Only processors see it: what is stored keeps
-    /// none.</summary>
+    /// <summary>The address of the sender. Null if the request was created on this node. Only processors see it,
+    /// because it is not stored.</summary>
     public IPAddress? Sender { get; init; }
 
-    /// <summary>Headers and user of its request; null where the receiver keeps none.</summary>
+    /// <summary>The headers and the user of the request. Null if the receiver does not keep them.</summary>
     internal RequestMetadata? Metadata { get; set; }
 
     /// <summary>The names of the metrics whose totals this node has summed from deltas; null for none.</summary>
     internal IReadOnlySet<string>? SummedMetrics { get; set; }
 
-    /// <summary>The lowest <see cref="Entry.Resume"/> of the lines that it was made of; null where it was made of
-    /// none.</summary>
+    /// <summary>The lowest <see cref="Entry.Resume"/> of the lines that this batch was converted from. Null if it was
+    /// not converted from lines.</summary>
     internal long? Resume { get; set; }
 
-    /// <summary>The request as messages, to read and to change. Valid until its bytes are asked for.</summary>
+    /// <summary>Returns the request as a message that can be read and changed. The message is valid until the encoded
+    /// request or its facts are accessed.</summary>
     public OtlpMessage Open() => _opened ??= new OtlpMessage(_bytes.AsMemory(0, _length));
 
-    /// <summary>Hands over the memory with the request, which is of the shared pool. Only the facts stay.</summary>
+    /// <summary>Transfers ownership of the pooled array with the encoded request to the caller. The batch keeps only
+    /// its <see cref="Facts"/>.</summary>
     public byte[] Detach()
     {
         Close();
@@ -122,7 +125,7 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
         Checkpoint = null;
     }
 
-    /// <summary>Makes bytes of messages that were changed.</summary>
+    /// <summary>Encodes the opened message again if it was changed.</summary>
     private void Close()
     {
         if (_opened is not { } request) return;

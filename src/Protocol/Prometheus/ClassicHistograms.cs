@@ -2,19 +2,21 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Turns classic histograms of a page, whose buckets are series, into native ones with the same
-/// bounds.</summary>
-/// <remarks>The samples of a histogram stand in a row. <see cref="End"/> hands the last one over.</remarks>
-/// <param name="next">Gets the histograms, and all that is none.</param>
-/// <param name="keepsClassic">It gets the samples of the buckets too.</param>
+/// <summary>Converts the classic histograms of a scrape, whose buckets are separate series, to native histograms with
+/// the same bounds.</summary>
+/// <remarks>The samples of one histogram must be consecutive. Call <see cref="End"/> to flush the last
+/// histogram.</remarks>
+/// <param name="next">Receives the converted histograms and all other samples.</param>
+/// <param name="keepsClassic">Whether <paramref name="next"/> also receives the original samples of each
+/// histogram.</param>
 public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISampleSink
 {
     private readonly List<(double Bound, double Count)> _buckets = [];
     private readonly FieldBuffer _exemplars = new();
     private readonly FieldBuffer _message = new();
     private readonly FieldBuffer _part = new();
-    private FieldBuffer _series = new(); // of the histogram in hand
-    private FieldBuffer _other = new(); // of the sample in hand
+    private FieldBuffer _series = new(); // of the histogram that is being collected
+    private FieldBuffer _other = new(); // of the current sample
     private double _sum;
     private double _count;
     private long _timestamp;
@@ -44,8 +46,8 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
     /// <inheritdoc/>
     public void Describe(ReadOnlySpan<byte> metadata) => next.Describe(metadata);
 
-    /// <summary>Hands over the histogram in hand.</summary>
-    /// <returns>False: the rest of the page is not wanted.</returns>
+    /// <summary>Flushes the histogram that is being collected to the next sink.</summary>
+    /// <returns>False if the sink wants no more samples of this scrape.</returns>
     public bool End()
     {
         var isWanted = true;
@@ -74,7 +76,7 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
     private void WriteHistogram()
     {
         _buckets.Sort();
-        // The bucket +Inf counts all. A page may leave it out.
+        // The +Inf bucket counts all observations. A target may omit it.
         if (double.IsFinite(_buckets[^1].Bound))
             _buckets.Add((double.PositiveInfinity, Math.Max(_count, _buckets[^1].Count)));
         _part.Clear();
@@ -86,7 +88,7 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
         _part.Bytes(11, _message.Written); // one span with all buckets
 
         _message.Clear();
-        var (total, before) = (0L, 0L); // buckets count what is below their bound, too
+        var (total, before) = (0L, 0L); // classic buckets are cumulative
         foreach (var (_, count) in _buckets)
         {
             var own = (long)count - total;

@@ -1,6 +1,6 @@
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>The formats in which targets answer.</summary>
+/// <summary>The formats of a scrape response.</summary>
 public enum ExpositionFormat : byte
 {
     /// <summary>Prometheus' text formats 0.0.4 and 1.0.0.</summary>
@@ -9,11 +9,12 @@ public enum ExpositionFormat : byte
     /// <summary>OpenMetrics 0.0.1 and 1.0.0.</summary>
     OpenMetrics,
 
-    /// <summary><c>io.prometheus.client.MetricFamily</c>, each with its length before it.</summary>
+    /// <summary>A sequence of <c>io.prometheus.client.MetricFamily</c> messages, each prefixed with its
+    /// length.</summary>
     Protobuf,
 }
 
-/// <summary>What a page says that a metric is.</summary>
+/// <summary>The type that a scrape response declares for a metric.</summary>
 public enum MetricType : byte
 {
     Unknown,
@@ -26,27 +27,29 @@ public enum MetricType : byte
     StateSet,
 }
 
-/// <summary>How pages are read.</summary>
-/// <param name="Now">Time of samples without one: milliseconds since the Unix epoch.</param>
+/// <summary>Options for parsing a page, which is the body of a scrape response.</summary>
+/// <param name="Now">The time for samples without a timestamp, in milliseconds since the Unix epoch.</param>
 public readonly record struct PageOptions(long Now)
 {
-    /// <summary>Whether samples keep the times that the page gives them.</summary>
+    /// <summary>Whether samples keep the timestamps that the target exposes.</summary>
     public bool HonorsTimestamps { get; init; } = true;
 
-    /// <summary>Whether native histograms are read where a histogram has both forms.</summary>
+    /// <summary>Whether the native form is read if a histogram has both a native and a classic form.</summary>
     public bool ReadsNativeHistograms { get; init; }
 
-    /// <summary>Buckets of a native histogram at the most: more are merged; 0: any number.</summary>
+    /// <summary>The maximum number of buckets of a native histogram, above which buckets are merged. 0 means no
+    /// limit.</summary>
     public uint HistogramBucketsMax { get; init; }
 
-    /// <summary>The least factor from one bucket's bound to the next: narrower ones are merged; 0: any.</summary>
+    /// <summary>The minimum growth factor from one bucket's bound to the next. Narrower buckets are merged. 0 means no
+    /// limit.</summary>
     public double HistogramFactorMin { get; init; }
 
-    /// <summary>Whether the classic form is read as well where the native one is.</summary>
+    /// <summary>Whether the classic form of a histogram is read in addition to its native form.</summary>
     public bool ReadsClassicBesideNative { get; init; }
 }
 
-/// <summary>One sample of a page. All of it is valid until the next is read.</summary>
+/// <summary>One sample of a scrape response. Its spans are valid until the next sample is read.</summary>
 public readonly ref struct ExposedSample
 {
     /// <summary>Name and labels in the text format, the same bytes at each scrape: <c>up{job="x"}</c>.</summary>
@@ -57,7 +60,7 @@ public readonly ref struct ExposedSample
     /// <summary>Milliseconds since the Unix epoch.</summary>
     public long Timestamp { get; init; }
 
-    /// <summary>The page gave the time, it is not that of the scrape.</summary>
+    /// <summary>Whether the target exposed the timestamp. Otherwise it is the time of the scrape.</summary>
     public bool HasTimestamp { get; init; }
 
     /// <summary>When the counter began, in milliseconds since the Unix epoch; 0: unknown.</summary>
@@ -66,29 +69,30 @@ public readonly ref struct ExposedSample
     /// <summary>Exemplars and a native histogram as TimeSeries' fields 3 and 4 of remote write.</summary>
     public ReadOnlySpan<byte> Wire { get; init; }
 
-    /// <summary>There is no value: <see cref="Wire"/> has a histogram.</summary>
+    /// <summary>Whether the sample is a native histogram in <see cref="Wire"/>, and has no value.</summary>
     public bool IsHistogram { get; init; }
 
     public MetricType Type { get; init; }
 
-    /// <summary>What the last <c># TYPE</c> before it says, of whatever metric.</summary>
+    /// <summary>The type from the last <c># TYPE</c> line before the sample, even if that line is about another
+    /// metric.</summary>
     public MetricType TypeAbove { get; init; }
 
-    /// <summary>"" where the page names none.</summary>
+    /// <summary>The unit of the metric. Empty if the target declares none.</summary>
     public ReadOnlySpan<byte> Unit { get; init; }
 }
 
-/// <summary>Takes the samples of a page in its order.</summary>
+/// <summary>Receives the samples of a scrape response, in order.</summary>
 public interface ISampleSink
 {
-    /// <summary>The series that probably comes next, as <see cref="ExposedSample.Series"/> had it before; may be empty.
-    /// Where it does come, its end need not be searched for.</summary>
+    /// <summary>The series that probably comes next, as it appeared in <see cref="ExposedSample.Series"/> before. May
+    /// be empty. If it matches, the parser need not search for the end of the series.</summary>
     ReadOnlySpan<byte> Expected => default;
 
-    /// <returns>False: the rest of the page is not wanted.</returns>
+    /// <returns>False to stop reading the rest of the response.</returns>
     bool Add(in ExposedSample sample);
 
-    /// <summary>Takes what the page says of a metric; its samples follow.</summary>
+    /// <summary>Receives the type, help and unit of a metric, before its samples.</summary>
     /// <param name="metadata">A field 3 of remote write's <c>WriteRequest</c>; valid until the next call.</param>
     void Describe(ReadOnlySpan<byte> metadata)
     {

@@ -6,7 +6,7 @@ using System.Text;
 namespace Weir.Protocol.Prometheus;
 
 /// <summary>Writes metrics in the Prometheus text format 0.0.4, as UTF-8.</summary>
-/// <remarks>Allocates nothing; a family's <see cref="Head"/> comes before its samples.</remarks>
+/// <remarks>Does not allocate. Call <see cref="Head"/> for a metric family before writing its samples.</remarks>
 public sealed class ExpositionWriter(IBufferWriter<byte> destination)
 {
     /// <param name="type"><c>counter</c>, <c>gauge</c>, <c>histogram</c>, <c>summary</c> or <c>untyped</c>.</param>

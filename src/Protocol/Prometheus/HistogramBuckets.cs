@@ -2,8 +2,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>The buckets of a native histogram that has too many or too narrow ones: neighbours are merged, as
-/// Prometheus does it.</summary>
+/// <summary>Merges neighbouring buckets of a native histogram that has too many or too narrow buckets, as Prometheus
+/// does.</summary>
 internal sealed class HistogramBuckets
 {
     /// <summary>The widest buckets that there are: each bound is 65,536 times the one before.</summary>
@@ -16,13 +16,14 @@ internal sealed class HistogramBuckets
     private bool _hasFloats;
 
     /// <summary>Reads a target's histogram and merges its buckets until they are within the limits.</summary>
-    /// <param name="isReduced">Whether there is anything to merge; then <see cref="Write"/> has the buckets.</param>
-    /// <returns>False when there are too many however wide they are.</returns>
+    /// <param name="isReduced">Whether any buckets were merged. If so, <see cref="Write"/> writes the new
+    /// buckets.</param>
+    /// <returns>False if there are too many buckets even at the lowest resolution.</returns>
     public bool TryReduce(ReadOnlySpan<byte> histogram, in PageOptions options, out bool isReduced)
     {
         isReduced = false;
         Read(histogram);
-        if (_schema < SchemaMin) return true; // bounds of the target's own: there is nothing to merge by
+        if (_schema < SchemaMin) return true; // custom bounds cannot be merged
         var before = _schema;
         if (options.HistogramFactorMin > 1)
         {
@@ -56,7 +57,8 @@ internal sealed class HistogramBuckets
     }
 
     /// <summary>Reads the buckets of one sign, from the histogram of a target or of remote write.</summary>
-    /// <param name="spans">Field of the spans; differences and counts follow it.</param>
+    /// <param name="spans">The field number of the spans. The deltas and the float counts have the next two
+    /// numbers.</param>
     internal static void Read(
         ReadOnlySpan<byte> histogram, List<(int Index, double Count)> buckets, int spans, out bool hasFloats)
     {
@@ -109,7 +111,7 @@ internal sealed class HistogramBuckets
         }
     }
 
-    /// <summary>Makes each bucket as wide as two.</summary>
+    /// <summary>Halves the resolution by merging each pair of neighbouring buckets.</summary>
     private void Halve()
     {
         _schema--;

@@ -2,8 +2,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Writes native histograms of remote write from buckets of whole counts.</summary>
-/// <remarks>Reused by one owner: it keeps its buffers.</remarks>
+/// <summary>Encodes native histograms for remote write, from buckets with integer counts.</summary>
+/// <remarks>An instance reuses its buffers, and is not thread-safe.</remarks>
 public sealed class HistogramWriter
 {
     /// <summary>The schema of histograms that list their bounds.</summary>
@@ -18,10 +18,11 @@ public sealed class HistogramWriter
     private readonly FieldBuffer _part = new();
     private readonly FieldBuffer _field = new();
 
-    /// <summary>The histogram as field 4 of a series. Valid until the next call.</summary>
+    /// <summary>Encodes a histogram as field 4 of a <c>TimeSeries</c>. The result is valid until the next
+    /// call.</summary>
     /// <param name="schema">-4 to 8: each bound is 2^(2^-schema) times the one before.</param>
     /// <param name="positive">Index and count of buckets, ascending; bucket 0 ends at 1.</param>
-    /// <param name="negative">Likewise, of values below zero.</param>
+    /// <param name="negative">The buckets for values below zero, in the same form.</param>
     /// <param name="timestamp">Milliseconds since the Unix epoch.</param>
     public ReadOnlySpan<byte> Write(
         ulong count, double sum, int schema, double zeroThreshold, ulong zeroCount,
@@ -42,9 +43,9 @@ public sealed class HistogramWriter
         return _field.Written;
     }
 
-    /// <summary>Writes where buckets lie: each row of neighbours is one span.</summary>
-    /// <param name="part">Room for one span.</param>
-    /// <param name="field">Of the spans.</param>
+    /// <summary>Writes the bucket spans. Each run of consecutive bucket indexes is one span.</summary>
+    /// <param name="part">A scratch buffer for one span.</param>
+    /// <param name="field">The field number of the spans.</param>
     internal static void WriteSpans<TCount>(
         FieldBuffer message, FieldBuffer part, IReadOnlyList<(int Index, TCount Count)> buckets, int field)
     {
@@ -62,7 +63,7 @@ public sealed class HistogramWriter
         }
     }
 
-    /// <summary>Writes where buckets lie, then the difference of each count to the one before.</summary>
+    /// <summary>Writes the bucket spans, and then each count as a delta from the previous one.</summary>
     private void Write(IReadOnlyList<(int Index, long Count)> buckets, int spans)
     {
         if (buckets.Count == 0) return;

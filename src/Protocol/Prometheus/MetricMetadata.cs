@@ -2,8 +2,8 @@ using System.Text.Unicode;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Type, help and unit of a metric as remote write 1.0 has them: <c>MetricMetadata</c>, beside the series of a
-/// <c>WriteRequest</c>.</summary>
+/// <summary>Encodes the type, help and unit of a metric as remote write 1.0's <c>MetricMetadata</c>, which a
+/// <c>WriteRequest</c> carries beside its series.</summary>
 public static class MetricMetadata
 {
     internal const int TypeField = 1;
@@ -11,18 +11,18 @@ public static class MetricMetadata
     internal const int HelpField = 4;
     internal const int UnitField = 5;
 
-    /// <summary>Hands the sink what a page says of a metric.</summary>
-    /// <param name="format">Says which escapes the name and the help have.</param>
+    /// <summary>Passes the metadata of a scraped metric to the sink.</summary>
+    /// <param name="format">Determines which escapes the name and the help text contain.</param>
     internal static void Send(
         ISampleSink sink, PageScratch scratch, ReadOnlySpan<byte> name, MetricType type, ReadOnlySpan<byte> help,
         ReadOnlySpan<byte> unit, ExpositionFormat format)
     {
-        // A text that is not UTF-8 would have the whole push refused.
+        // Invalid UTF-8 would get the whole push rejected.
         if (!Utf8.IsValid(name) || !Utf8.IsValid(unit)) return;
         if (!Utf8.IsValid(help)) help = default;
         var message = scratch.Message;
         message.Clear();
-        if (type != MetricType.Unknown) message.Number(TypeField, (ulong)type); // both count alike
+        if (type != MetricType.Unknown) message.Number(TypeField, (ulong)type); // both enums use the same numbers
         if (format == ExpositionFormat.Protobuf)
         {
             message.Bytes(NameField, name);

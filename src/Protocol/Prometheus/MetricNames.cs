@@ -1,12 +1,13 @@
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Names that every version of Prometheus takes without quotes.</summary>
+/// <summary>Checks for legacy names, which every version of Prometheus accepts without quotes.</summary>
 public static class MetricNames
 {
-    /// <summary>Letters, digits, underscores and colons, no digit first.</summary>
+    /// <summary>Whether the name has only letters, digits, underscores and colons, and does not start with a
+    /// digit.</summary>
     public static bool IsLegacyMetric(ReadOnlySpan<byte> name) => IsLegacy(name, takesColons: true);
 
-    /// <summary>Letters, digits and underscores, no digit first.</summary>
+    /// <summary>Whether the name has only letters, digits and underscores, and does not start with a digit.</summary>
     public static bool IsLegacyLabel(ReadOnlySpan<byte> name) => IsLegacy(name, takesColons: false);
 
     private static bool IsLegacy(ReadOnlySpan<byte> name, bool takesColons)

@@ -2,25 +2,25 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>What a series is of a metric that has several.</summary>
+/// <summary>The role of a series within a metric that consists of several series.</summary>
 internal enum MetricPart
 {
-    /// <summary>The value of a counter, a quantile, or nothing that its type has.</summary>
+    /// <summary>The value of a counter, a quantile, or a series without a special role in its metric's type.</summary>
     Whole,
     Bucket,
     Sum,
     Count,
 
-    /// <summary>Its value is the time at which the metric began.</summary>
+    /// <summary>A <c>_created</c> series, whose value is the start time of the metric.</summary>
     Created,
 }
 
-/// <summary>Finds what the series of a metric have in common: all but the end of the name and the label <c>le</c> or
-/// <c>quantile</c>.</summary>
+/// <summary>Finds the identity that all series of one metric share: the series without its name suffix and without the
+/// label <c>le</c> or <c>quantile</c>.</summary>
 internal static class MetricSeries
 {
-    /// <summary>Writes what the sample's series has in common with the others of its metric.</summary>
-    /// <param name="bound">Of <c>le</c> or <c>quantile</c>; NaN for none.</param>
+    /// <summary>Writes the part of the sample's series that it shares with the other series of its metric.</summary>
+    /// <param name="bound">The value of <c>le</c> or <c>quantile</c>, or NaN if there is no such label.</param>
     public static MetricPart Write(in ExposedSample sample, FieldBuffer destination, out double bound)
     {
         bound = double.NaN;
@@ -52,7 +52,7 @@ internal static class MetricSeries
         }
 
         if (!isPlain || separator == (byte)',') destination.Raw((byte)'}');
-        // A malformed series goes on as it is, to be refused.
+        // A malformed series is passed on unchanged, and is rejected later.
         return labels.Problem.Length > 0 || (part == MetricPart.Bucket && double.IsNaN(bound))
             ? MetricPart.Whole : part;
     }

@@ -2,7 +2,7 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>The parts of a target's histogram that both of its forms have.</summary>
+/// <summary>The fields of a scraped histogram that its classic and native forms share.</summary>
 internal struct HistogramParts
 {
     public double Count { get; private set; }
@@ -11,7 +11,7 @@ internal struct HistogramParts
 
     public bool IsNative { get; private set; }
 
-    /// <returns>False when it is malformed.</returns>
+    /// <returns>False if the histogram is malformed.</returns>
     public bool TryRead(ReadOnlySpan<byte> histogram)
     {
         var fields = new FieldReader(histogram);
@@ -37,14 +37,14 @@ internal static class NativeHistogram
 {
     private const int ResetHintGauge = 3;
 
-    // Remote write's Histogram: each field of the target's with the same content has another number.
+    // Field numbers of remote write's Histogram, which differ from those of the scraped message.
     private const int Zero = 6;
     private const int Hint = 14;
     private const int Time = 15;
 
-    /// <summary>Appends it as field 4 of a <c>TimeSeries</c>.</summary>
-    /// <param name="buckets">Goes before the histogram's own schema and buckets; null: it has these.</param>
-    /// <returns>False when it is malformed.</returns>
+    /// <summary>Appends the histogram as field 4 of a <c>TimeSeries</c>.</summary>
+    /// <param name="buckets">Replaces the histogram's own schema and buckets. Pass null to keep them.</param>
+    /// <returns>False if the histogram is malformed.</returns>
     public static bool TryWrite(
         ReadOnlySpan<byte> histogram, bool isGauge, long timestamp, HistogramBuckets? buckets, PageScratch scratch)
     {
@@ -84,7 +84,8 @@ internal static class NativeHistogram
         Pack(histogram, from: 14, to: 13, scratch);
     }
 
-    /// <summary>Buckets are single numbers at many targets, and packed in remote write.</summary>
+    /// <summary>Copies a repeated bucket field in packed form. Many targets send the numbers unpacked, but remote write
+    /// packs them.</summary>
     private static void Pack(ReadOnlySpan<byte> histogram, int from, int to, PageScratch scratch)
     {
         scratch.Part.Clear();

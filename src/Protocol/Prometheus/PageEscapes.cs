@@ -6,8 +6,9 @@ namespace Weir.Protocol.Prometheus;
 /// <summary>The escapes of the text formats: <c>\\</c>, <c>\n</c> and <c>\"</c>. Any other backslash stays.</summary>
 internal static class PageEscapes
 {
-    /// <summary>Writes a text without its escapes as a field.</summary>
-    /// <param name="hasQuotes">Whether <c>\"</c> is an escape: in a help of Prometheus' text format it is none.</param>
+    /// <summary>Unescapes a text and writes it as a protobuf field.</summary>
+    /// <param name="hasQuotes">Whether <c>\"</c> is an escape. In a HELP line of Prometheus' text format, it is
+    /// not.</param>
     public static void Write(FieldBuffer message, int field, ReadOnlySpan<byte> escaped, bool hasQuotes = true)
     {
         if (!escaped.Contains((byte)'\\'))

@@ -2,16 +2,18 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Reads pages of metrics in every format that targets answer with. It allocates only for what it keeps from
-/// page to page.</summary>
-/// <remarks>Not for use from two threads at once.</remarks>
+/// <summary>Parses scrape responses (pages) in all exposition formats. It allocates only buffers that it reuses for
+/// later pages.</summary>
+/// <remarks>Not thread-safe.</remarks>
 public sealed class PageReader
 {
     private readonly PageScratch _scratch = new();
 
     /// <summary>Hands the samples of a page to the sink, in the page's order.</summary>
-    /// <param name="problem">What is wrong, and where; "" when all was read or the sink wanted no more.</param>
-    /// <returns>False when the page is malformed or cut: what the sink got is not to be used.</returns>
+    /// <param name="problem">The error and its position. Empty if the whole page was read, or the sink stopped
+    /// early.</param>
+    /// <returns>False if the page is malformed or truncated. The samples that the sink has received must then be
+    /// discarded.</returns>
     public bool TryRead(
         ReadOnlySpan<byte> page, ExpositionFormat format, in PageOptions options, ISampleSink sink, out string problem)
     {
@@ -22,13 +24,13 @@ public sealed class PageReader
     }
 }
 
-/// <summary>What is built for one sample, in memory that is used again for the next.</summary>
+/// <summary>Scratch buffers for building one sample, which are reused for the next.</summary>
 internal sealed class PageScratch
 {
     /// <summary>Exemplars and histograms of the sample.</summary>
     public FieldBuffer Wire { get; } = new();
 
-    /// <summary>A message on its way into <see cref="Wire"/>.</summary>
+    /// <summary>A message that is being built for <see cref="Wire"/>.</summary>
     public FieldBuffer Message { get; } = new();
 
     /// <summary>A part of <see cref="Message"/>.</summary>
@@ -37,7 +39,7 @@ internal sealed class PageScratch
     /// <summary>The series as text.</summary>
     public FieldBuffer Series { get; } = new();
 
-    /// <summary>Of a native histogram that is to have fewer.</summary>
+    /// <summary>Merges the buckets of a native histogram that exceeds the limits.</summary>
     public HistogramBuckets Buckets => field ??= new HistogramBuckets();
 
     /// <summary>The labels that the samples of one metric share.</summary>

@@ -4,7 +4,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>A page of <c>io.prometheus.client.MetricFamily</c> messages on its way to a sink.</summary>
+/// <summary>Parses a scrape response of <c>io.prometheus.client.MetricFamily</c> messages, and passes its samples to a
+/// sink.</summary>
 internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options, PageScratch scratch)
 {
     private const string Malformed = "the response is truncated, or is not a protobuf of metric families";
@@ -19,7 +20,7 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
     private bool _isWanted = true;
     private string _problem = "";
 
-    /// <returns>What is wrong; "" when it was read.</returns>
+    /// <returns>An error message, or "" on success.</returns>
     public string Read(ISampleSink sink)
     {
         for (var at = 0; at < _page.Length && _isWanted;)
@@ -38,7 +39,7 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
     {
         _name = _unit = default;
         ReadOnlySpan<byte> help = default;
-        _type = MetricType.Counter; // an encoder may leave the first of an enum out
+        _type = MetricType.Counter; // an encoder may omit an enum's zero value
         var fields = new FieldReader(family);
         while (fields.TryRead())
         {
@@ -191,8 +192,8 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
         return true;
     }
 
-    /// <summary>Hands a sample over, its series composed as text: name, suffix, the metric's labels and one
-    /// more.</summary>
+    /// <summary>Passes a sample to the sink. Its series is built as text from the name, the suffix, the metric's labels
+    /// and an optional extra label.</summary>
     private void Emit(
         ISampleSink sink, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> label, double labelValue, double value,
         bool isHistogram = false)
@@ -243,7 +244,8 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
         return true;
     }
 
-    /// <summary>Turns <c>Exemplar{label=1, value=2, timestamp=3}</c> into that of remote write.</summary>
+    /// <summary>Converts a scraped <c>Exemplar{label=1, value=2, timestamp=3}</c> to an exemplar of remote
+    /// write.</summary>
     private readonly bool TryAddExemplar(ReadOnlySpan<byte> exemplar)
     {
         scratch.Message.Clear();
@@ -285,7 +287,7 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
         return fields.AtEnd && !name.IsEmpty;
     }
 
-    /// <summary>Milliseconds of a <c>google.protobuf.Timestamp</c>.</summary>
+    /// <summary>Reads a <c>google.protobuf.Timestamp</c> as milliseconds.</summary>
     private static bool TryReadTime(ReadOnlySpan<byte> time, out long milliseconds)
     {
         milliseconds = 0;

@@ -3,13 +3,13 @@ using System.Numerics;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Numbers as pages write them.</summary>
+/// <summary>Parses the sample values of the Prometheus text formats.</summary>
 public static class SampleNumber
 {
-    /// <summary>The NaN of samples: its bits differ from those of <see cref="Stale"/>.</summary>
+    /// <summary>The ordinary NaN of samples. Its bits differ from those of <see cref="Stale"/>.</summary>
     public static readonly double NotANumber = BitConverter.UInt64BitsToDouble(0x7ff8000000000001);
 
-    /// <summary>The value that says that a series has ended.</summary>
+    /// <summary>The staleness marker, which says that a series has ended.</summary>
     public static readonly double Stale = BitConverter.UInt64BitsToDouble(0x7ff0000000000002);
 
     // 15 digits and powers of ten up to 22 are exact in a double, so one product or quotient is rounded correctly.
@@ -19,18 +19,18 @@ public static class SampleNumber
         [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17,
         1e18, 1e19, 1e20, 1e21, 1e22];
 
-    // What no rounding has shortened takes 16 or 17 digits; 19 always fit into 64 bits.
+    // A double at full precision has 16 or 17 digits, and 19 digits always fit into 64 bits.
     private const int DigitsMax = 19;
     private const int DoubleBits = 53;
 
-    // 10^-n as Bits * 2^Exponent: the bits are cut, so they are less than 1 too small.
+    // 10^-n as Bits * 2^Exponent. Bits is truncated, so it is too small by less than 1.
     private static readonly (ulong Bits, int Exponent)[] Fractions =
         [.. Enumerable.Range(0, DigitsMax + 1).Select(FractionOf)];
 
     public static bool IsStale(double value) =>
         BitConverter.DoubleToUInt64Bits(value) == BitConverter.DoubleToUInt64Bits(Stale);
 
-    /// <summary>Reads a number as Go does, without hexadecimal ones.</summary>
+    /// <summary>Parses a number as Go does, except for hexadecimal numbers.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double value)
     {
         var (digits, whole, point, power) = (0, 0UL, -1, 0);
@@ -69,14 +69,14 @@ public static class SampleNumber
     }
 
     /// <summary>Divides by a power of ten.</summary>
-    /// <returns>False when the first 64 bits of the quotient do not say how to round it.</returns>
+    /// <returns>False if the first 64 bits of the quotient are not enough to round it correctly.</returns>
     private static bool TryDivide(ulong whole, int power, out double value)
     {
         value = 0;
         if (whole == 0 || (uint)power >= (uint)Fractions.Length) return false;
         var (bits, exponent) = Fractions[power];
         var shift = BitOperations.LeadingZeroCount(whole);
-        var quotient = Math.BigMul(whole << shift, bits, out _); // less than 2 too small
+        var quotient = Math.BigMul(whole << shift, bits, out _); // too small by less than 2
         var spare = 64 - BitOperations.LeadingZeroCount(quotient) - DoubleBits;
         var half = 1UL << (spare - 1);
         var rest = quotient & ((1UL << spare) - 1);
@@ -112,7 +112,7 @@ public static class SampleNumber
         var unsigned = text.Length > 0 && text[0] is (byte)'+' or (byte)'-' ? text[1..] : text;
         if (unsigned.Length > 0 && (char.IsAsciiDigit((char)unsigned[0]) || unsigned[0] == (byte)'.'))
         {
-            // .NET passes over zero bytes at the end, and makes infinity of what is too large.
+            // .NET ignores trailing zero bytes, and returns infinity on overflow. Both must be errors here.
             return double.TryParse(text, Styles, CultureInfo.InvariantCulture, out value)
                 && double.IsFinite(value) && text[^1] != 0;
         }

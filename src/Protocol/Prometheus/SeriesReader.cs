@@ -2,11 +2,12 @@ using System.Buffers;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Reads the labels of a series as pages write it: <c>name{a="b"}</c> or <c>{"name", "a"="b"}</c>.</summary>
+/// <summary>Reads the labels of a series in the Prometheus text format: <c>name{a="b"}</c> or <c>{"name",
+/// "a"="b"}</c>.</summary>
 /// <remarks>The metric's name is the label <c>__name__</c>. Escapes are left in: see <see cref="Unescape"/>.</remarks>
 public ref struct SeriesReader(ReadOnlySpan<byte> series)
 {
-    // A name with one of these, or with a control character, has to stand in quotes.
+    // A name that contains one of these characters, or a control character, must be quoted.
     private static readonly SearchValues<byte> NameEnds =
         SearchValues.Create([.. " {}=,\"\\"u8, .. Enumerable.Range(0, ' ').Select(control => (byte)control)]);
 
@@ -20,10 +21,10 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
 
     public ReadOnlySpan<byte> Value { get; private set; }
 
-    /// <summary>What is wrong; "" after the last label.</summary>
+    /// <summary>The error message. Empty if reading ended normally after the last label.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>The label is a quoted text without a value, which is the metric's name.</summary>
+    /// <summary>Whether the current label is a quoted text without a value, which is the metric's name.</summary>
     internal bool IsNameAlone { get; private set; }
 
     /// <returns>False at the end and at a fault: <see cref="Problem"/> tells them apart.</returns>
@@ -45,7 +46,7 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
             _at++;
             SkipBlanks();
         }
-        else if (Next() == ',') // Prometheus does not insist on it
+        else if (Next() == ',') // Prometheus does not require the comma
         {
             _at++;
             SkipBlanks();
@@ -60,7 +61,8 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
     public static int Unescape(ReadOnlySpan<byte> escaped, Span<byte> plain) =>
         PageEscapes.Remove(escaped, plain, hasQuotes: true);
 
-    /// <summary>The metric's name, wherever it stands; empty where there is none.</summary>
+    /// <summary>Returns the metric's name, whether it is before or inside the braces. Empty if the series has no
+    /// name.</summary>
     internal static ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> series)
     {
         var labels = new SeriesReader(series);

@@ -5,11 +5,11 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Series and samples as people write them.</summary>
+/// <summary>Formats series and samples as readable text.</summary>
 public static class SeriesText
 {
-    /// <summary><c>up{job="node"}</c>.</summary>
-    /// <param name="labels">As <see cref="WriteRequestReader.Labels"/> has them.</param>
+    /// <summary>Formats a series, such as <c>up{job="node"}</c>.</summary>
+    /// <param name="labels">Encoded labels from <see cref="WriteRequestReader.Labels"/>.</param>
     public static string Of(ReadOnlySpan<byte> labels)
     {
         var pairs = new List<Label>();
@@ -29,7 +29,7 @@ public static class SeriesText
             ? name : name + Encoding.UTF8.GetString(text.WrittenSpan);
     }
 
-    /// <summary>The value, or that it is a histogram.</summary>
+    /// <summary>Formats the value of a sample. Returns "histogram" for a native histogram.</summary>
     public static string ValueOf(WriteToken token, double value) =>
         token == WriteToken.Histogram ? "histogram" : value.ToString("R", CultureInfo.InvariantCulture);
 }

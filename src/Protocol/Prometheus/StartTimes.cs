@@ -2,21 +2,23 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Gives the samples of counters, histograms and summaries the time at which these began. In OpenMetrics it
-/// stands among them, as a series <c>…_created</c>, which is not handed on.</summary>
-/// <remarks>The samples of a metric stand in a row. <see cref="End"/> hands those of the last one over.</remarks>
+/// <summary>Adds start times to the samples of counters, histograms and summaries. OpenMetrics exposes a start time as
+/// a <c>…_created</c> series, which this sink consumes and does not pass on.</summary>
+/// <remarks>The samples of one metric must be consecutive. Call <see cref="End"/> to flush the samples of the last
+/// metric.</remarks>
 public sealed class StartTimes(ISampleSink next) : ISampleSink
 {
-    /// <summary>A histogram with more series goes on without a start.</summary>
+    /// <summary>The maximum number of buffered samples. A histogram with more series is passed on without a start
+    /// time.</summary>
     private const int HeldMax = 1000;
 
     private const double MillisecondsMax = 1e15;
 
     private readonly List<Held> _held = [];
     private readonly FieldBuffer _texts = new();
-    private FieldBuffer _metric = new(); // of the samples in hand
+    private FieldBuffer _metric = new(); // of the buffered samples
     private FieldBuffer _other = new(); // of the next sample
-    private long _start; // of the metric in hand; 0: unknown
+    private long _start; // of the current metric; 0 if unknown
 
     /// <inheritdoc/>
     public bool Add(in ExposedSample sample)
@@ -46,8 +48,8 @@ public sealed class StartTimes(ISampleSink next) : ISampleSink
     /// <inheritdoc/>
     public void Describe(ReadOnlySpan<byte> metadata) => next.Describe(metadata);
 
-    /// <summary>Hands over the samples in hand: nothing says when they began.</summary>
-    /// <returns>False: the rest of the page is not wanted.</returns>
+    /// <summary>Flushes the buffered samples, without a start time.</summary>
+    /// <returns>False if the sink wants no more samples of this scrape.</returns>
     public bool End()
     {
         _start = 0;
@@ -89,8 +91,8 @@ public sealed class StartTimes(ISampleSink next) : ISampleSink
         return isWanted;
     }
 
-    /// <param name="At">Where its texts begin.</param>
-    /// <param name="Series">Bytes of it, as the next two.</param>
+    /// <param name="At">The offset of the sample's series, wire data and unit in the text buffer.</param>
+    /// <param name="Series">The length of the series in bytes. The next two parameters are lengths too.</param>
     private readonly record struct Held(
         int At, int Series, int Wire, int Unit, double Value, long Timestamp, bool HasTimestamp, MetricType Type);
 }

@@ -4,10 +4,10 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Turns a remote-write 2.0 <c>Request</c>, whose labels are numbers of a table, into a 1.0
-/// <c>WriteRequest</c>, so that all behind it knows one form only.</summary>
-/// <remarks>Reused by one owner: it keeps its buffers. Metadata and start times, which 1.0 has no place for, are left
-/// out.</remarks>
+/// <summary>Converts a remote-write 2.0 <c>Request</c>, whose labels are references into a symbol table, to a 1.0
+/// <c>WriteRequest</c>, so that later steps handle only one format.</summary>
+/// <remarks>An instance reuses its buffers, and is not thread-safe. Metadata and start times are left out, because a
+/// 1.0 series has no fields for them.</remarks>
 public sealed class SymbolRequest
 {
     internal const int SymbolsField = 4;
@@ -25,9 +25,11 @@ public sealed class SymbolRequest
     private readonly ArrayBufferWriter<byte> _series = new();
     private readonly ArrayBufferWriter<byte> _exemplar = new();
 
-    /// <param name="destination">Receives the request; on a fault, what was whole before it.</param>
-    /// <param name="bytesMax">Most bytes written: a small table can name large labels often.</param>
-    /// <param name="fault">What is wrong, "" otherwise.</param>
+    /// <param name="destination">Receives the request. After an error, it has the series that were complete before the
+    /// error.</param>
+    /// <param name="bytesMax">The maximum size of the output. A small request can expand greatly by referencing large
+    /// labels many times.</param>
+    /// <param name="fault">The error message, or "" on success.</param>
     /// <returns>False when the request is malformed or too large.</returns>
     public bool TryConvert(
         ReadOnlySpan<byte> request, IBufferWriter<byte> destination, long bytesMax, out string fault)
@@ -73,7 +75,8 @@ public sealed class SymbolRequest
         return fields.AtEnd ? "" : "a malformed field";
     }
 
-    /// <summary>Its value keeps its number, its labels become pairs.</summary>
+    /// <summary>Converts an exemplar. Its value and timestamp keep their field numbers, and its label references become
+    /// name-value pairs.</summary>
     private bool TryWriteExemplar(ReadOnlySpan<byte> request, ReadOnlySpan<byte> exemplar, long bytesMax)
     {
         _exemplar.ResetWrittenCount();
@@ -90,7 +93,7 @@ public sealed class SymbolRequest
         return true;
     }
 
-    /// <summary>Reads a row of numbers, packed or each a field of its own.</summary>
+    /// <summary>Reads the symbol references in a repeated field, whether it is packed or not.</summary>
     private bool TryReadRefs(ReadOnlySpan<byte> message, int field)
     {
         _refs.Clear();

@@ -2,23 +2,23 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Turns a remote-write 1.0 <c>WriteRequest</c> into a 2.0 <c>Request</c>: each text stands once in a table,
-/// and types and help texts stand with their series.</summary>
-/// <remarks>Reused by one owner: it keeps its buffers.</remarks>
+/// <summary>Converts a remote-write 1.0 <c>WriteRequest</c> to a 2.0 <c>Request</c>, in which each string appears once
+/// in a symbol table, and each series has its own type and help text.</summary>
+/// <remarks>An instance reuses its buffers, and is not thread-safe.</remarks>
 public sealed class SymbolRequestWriter
 {
     private static readonly string[] Suffixes = ["_bucket", "_count", "_sum", "_total", "_info"];
 
     private readonly TextTable _symbols = new();
     private readonly TextTable _families = new();
-    private readonly List<Family> _described = []; // a place is that of its name in _families
+    private readonly List<Family> _described = []; // indexed like the names in _families
     private readonly FieldBuffer _all = new();
     private readonly FieldBuffer _series = new();
     private readonly FieldBuffer _message = new();
     private readonly FieldBuffer _refs = new();
 
     /// <param name="destination">Receives the request; it is emptied first.</param>
-    /// <param name="fault">What is wrong, "" otherwise.</param>
+    /// <param name="fault">The error message, or "" on success.</param>
     /// <returns>False when the request is malformed.</returns>
     public bool TryConvert(ReadOnlySpan<byte> request, FieldBuffer destination, out string fault)
     {
@@ -61,7 +61,8 @@ public sealed class SymbolRequestWriter
         _series.Bytes(SymbolRequest.ExemplarsField, _message.Written);
     }
 
-    /// <summary>The numbers of labels: those of a series and of an exemplar have the same field.</summary>
+    /// <summary>Converts labels to packed symbol references. This works for series and exemplars, whose labels have the
+    /// same field number.</summary>
     private ReadOnlySpan<byte> RefsOf(ReadOnlySpan<byte> labels, out ReadOnlySpan<byte> metric)
     {
         metric = default;
@@ -126,6 +127,6 @@ public sealed class SymbolRequestWriter
     private static bool EndsWith(ReadOnlySpan<byte> text, string end) =>
         text.Length > end.Length && System.Text.Ascii.Equals(text[^end.Length..], end);
 
-    /// <param name="Help">A place in the table of symbols, as the unit.</param>
+    /// <param name="Help">An index into the symbol table, as is the unit.</param>
     private readonly record struct Family(ulong Type, int Help, int Unit);
 }

@@ -4,10 +4,11 @@ using System.Text.Unicode;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>A page in a text format on its way to a sink.</summary>
+/// <summary>Parses a scrape response in the Prometheus or OpenMetrics text format, and passes its samples to a
+/// sink.</summary>
 internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in PageOptions options, PageScratch scratch)
 {
-    /// <summary>Characters of a bad line that a problem shows.</summary>
+    /// <summary>The maximum number of bytes of a malformed line that an error message quotes.</summary>
     private const int ShownMax = 60;
 
     private static readonly SearchValues<byte> NameEnds = SearchValues.Create(" \t{\n"u8);
@@ -22,11 +23,11 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     private ReadOnlySpan<byte> _family;
     private ReadOnlySpan<byte> _unit;
     private ReadOnlySpan<byte> _help;
-    private bool _isTold = true; // what is known of the family
+    private bool _isTold = true; // whether the sink has received the current family's metadata
 
     private static ReadOnlySpan<byte> Blanks => " \t"u8;
 
-    /// <returns>What is wrong; "" when it was read.</returns>
+    /// <returns>An error message, or "" on success.</returns>
     public string Read(ISampleSink sink)
     {
         while (_at < _page.Length)
@@ -91,11 +92,11 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         return true;
     }
 
-    /// <summary>Goes to the end of a series that was read before, if it comes again.</summary>
+    /// <summary>Skips the expected series if the input continues with exactly that series.</summary>
     private bool TrySkip(ReadOnlySpan<byte> series)
     {
         var rest = _page[_at..];
-        // Labels may follow a name after a blank: then it is another series.
+        // Labels may follow a name after a blank, which would make it a different series.
         if (series.IsEmpty || rest.Length < series.Length + 2 || !rest.StartsWith(series)
             || rest[series.Length] != (byte)' ' || rest[series.Length + 1] is (byte)' ' or (byte)'\t' or (byte)'{')
             return false;
@@ -121,7 +122,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         return end > 0;
     }
 
-    /// <returns>After the closing brace; -1 when there is none.</returns>
+    /// <returns>The offset after the closing brace, or -1 if there is none.</returns>
     private static int EndOfLabels(ReadOnlySpan<byte> text, int at)
     {
         while (true)
@@ -135,7 +136,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         }
     }
 
-    /// <returns>After the closing quote; -1 when there is none.</returns>
+    /// <returns>The offset after the closing quote, or -1 if there is none.</returns>
     private static int EndOfQuote(ReadOnlySpan<byte> text, int at)
     {
         while (at < text.Length)
@@ -150,7 +151,8 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         return -1;
     }
 
-    /// <summary>Milliseconds; OpenMetrics has seconds with a fraction.</summary>
+    /// <summary>Parses a timestamp into milliseconds. The Prometheus format has milliseconds, and OpenMetrics has
+    /// fractional seconds.</summary>
     private readonly bool TryReadTimestamp(ReadOnlySpan<byte> word, out long timestamp)
     {
         timestamp = 0;
@@ -161,7 +163,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         return true;
     }
 
-    /// <summary><c># {trace_id="x"} 0.67 1520879607.789</c>, after the sample.</summary>
+    /// <summary>Reads an exemplar after the sample, such as <c># {trace_id="x"} 0.67 1520879607.789</c>.</summary>
     private bool TryReadExemplar(long timestamp)
     {
         _at++;
@@ -175,7 +177,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         var labels = new SeriesReader(_page[start.._at]);
         while (labels.TryRead())
         {
-            // A text that is not UTF-8 would have the whole push refused.
+            // Invalid UTF-8 would get the whole push rejected.
             if (labels.IsNameAlone || !Utf8.IsValid(labels.Name) || !Utf8.IsValid(labels.Value)) return false;
             WireLabels.Add(scratch, labels.Name, labels.Value);
         }
@@ -188,7 +190,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         return true;
     }
 
-    /// <summary>Reads what a comment says of a family; other comments say nothing.</summary>
+    /// <summary>Reads a TYPE, HELP or UNIT comment about a metric family. Other comments are ignored.</summary>
     private void Note(ReadOnlySpan<byte> line)
     {
         var rest = line[1..].TrimStart(Blanks);
@@ -235,7 +237,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         return word.SequenceEqual("stateset"u8) ? MetricType.StateSet : MetricType.Unknown;
     }
 
-    /// <summary>The next character after blanks; the page's end ends a line.</summary>
+    /// <summary>Skips blanks and returns the next character. At the end of the input, returns a line feed.</summary>
     private int Next()
     {
         while (_at < _page.Length && _page[_at] is (byte)' ' or (byte)'\t') _at++;

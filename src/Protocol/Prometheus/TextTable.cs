@@ -3,14 +3,14 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Different texts, each with its place: the first one has 0.</summary>
+/// <summary>A set of distinct byte strings, each with an index that counts from 0 in the order of insertion.</summary>
 internal sealed class TextTable
 {
-    // Texts come from targets, which must not be able to choose those that share a bucket.
+    // The seed is random because texts come from targets, which must not be able to provoke hash collisions.
     private readonly ulong _seed = (ulong)Random.Shared.NextInt64();
     private byte[] _bytes = new byte[4096];
     private Entry[] _entries = new Entry[256];
-    private int[] _buckets = new int[256]; // places from 1; 0: none
+    private int[] _buckets = new int[256]; // 1 + the index of each bucket's first entry; 0 if the bucket is empty
     private int _used;
 
     public int Count { get; private set; }
@@ -23,10 +23,10 @@ internal sealed class TextTable
         Count = _used = 0;
     }
 
-    /// <returns>The text's place; -1 where it has none.</returns>
+    /// <returns>The index of the text, or -1 if it is not in the table.</returns>
     public int Find(ReadOnlySpan<byte> text) => Find(text, TableHash.Of(text, _seed));
 
-    /// <returns>The text's place, a new one where it had none.</returns>
+    /// <returns>The index of the text, which is added if it was not in the table.</returns>
     public int Add(ReadOnlySpan<byte> text)
     {
         var hash = TableHash.Of(text, _seed);

@@ -3,7 +3,7 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>What <see cref="WriteRequestReader.Read"/> came to.</summary>
+/// <summary>The result of <see cref="WriteRequestReader.Read"/>.</summary>
 public enum WriteToken
 {
     /// <summary>A series begins: <see cref="WriteRequestReader.Labels"/> names it.</summary>
@@ -21,16 +21,15 @@ public enum WriteToken
     /// <summary>The whole request was read.</summary>
     End,
 
-    /// <summary>Malformed: <see cref="WriteRequestReader.Fault"/> says what, Offset where.</summary>
+    /// <summary>The request is malformed. <see cref="WriteRequestReader.Fault"/> has the error, and
+    /// <see cref="WriteRequestReader.Offset"/> its position.</summary>
     Fault,
 }
 
 /// <summary>Walks series and samples of a remote-write 1.0 <c>WriteRequest</c> in wire order, allocating
 /// nothing.</summary>
-/// <remarks>
-/// Trusts nothing: every length is checked. Unknown fields are skipped, as protobuf asks. All spans point into the
-/// request. Joined requests read as one.
-/// </remarks>
+/// <remarks>The input is untrusted, so every length is checked. Unknown fields are skipped, as protobuf requires. All
+/// spans point into the request. Concatenated requests are read as one.</remarks>
 public ref struct WriteRequestReader
 {
     private const int ExemplarTimestampField = 3;
@@ -47,27 +46,27 @@ public ref struct WriteRequestReader
         Fault = "";
     }
 
-    /// <summary>The current series up to its last label: walk it with a <see cref="SeriesLabelReader"/>. Equal bytes
-    /// are equal labels.</summary>
+    /// <summary>The bytes of the current series up to its last label, to be read with a
+    /// <see cref="SeriesLabelReader"/>. Equal bytes mean equal labels.</summary>
     public ReadOnlySpan<byte> Labels { get; private set; }
 
-    /// <summary>Of the current sample, histogram or exemplar, milliseconds since the Unix epoch.</summary>
+    /// <summary>The time of the current sample, histogram or exemplar, in milliseconds since the Unix epoch.</summary>
     public long Timestamp { get; private set; }
 
-    /// <summary>Of the current sample.</summary>
+    /// <summary>The value of the current sample.</summary>
     public double Value { get; private set; }
 
-    /// <summary>The current sample, histogram or exemplar as it stands on the wire, without its tag and
-    /// length.</summary>
+    /// <summary>The current sample, histogram or exemplar in protobuf encoding, without its tag and length.</summary>
     public ReadOnlySpan<byte> Content { get; private set; }
 
-    /// <summary>What is wrong, "" unless <see cref="WriteToken.Fault"/> was returned.</summary>
+    /// <summary>The error message. Empty unless <see cref="WriteToken.Fault"/> was returned.</summary>
     public string Fault { get; private set; }
 
-    /// <summary>Offset in the request of the fault, or of what is read next.</summary>
+    /// <summary>The offset in the request of the error, or of the next field to read.</summary>
     public int Offset { get; private set; }
 
-    /// <summary>Goes to the next series, or to what the current one has next.</summary>
+    /// <summary>Advances to the next sample, histogram or exemplar of the current series, or else to the next
+    /// series.</summary>
     public WriteToken Read()
     {
         if (Fault.Length > 0) return WriteToken.Fault;
@@ -88,7 +87,7 @@ public ref struct WriteRequestReader
         }
     }
 
-    /// <summary>Finds the labels first, and checks that the series is whole.</summary>
+    /// <summary>Begins a series by finding its labels, and checks that its fields are well-formed.</summary>
     private WriteToken ReadSeries()
     {
         _samplesStart = _series.BytesOffset;
@@ -146,18 +145,18 @@ public ref struct WriteRequestReader
 }
 
 /// <summary>Walks the labels of a series in wire order.</summary>
-/// <remarks>Reads what <see cref="WriteRequestReader"/> has checked.</remarks>
+/// <remarks>The input must have been validated by <see cref="WriteRequestReader"/>.</remarks>
 public ref struct SeriesLabelReader(ReadOnlySpan<byte> labels)
 {
     private FieldReader _fields = new(labels);
 
-    /// <summary>UTF-8.</summary>
+    /// <summary>The name of the current label, in UTF-8.</summary>
     public ReadOnlySpan<byte> Name { get; private set; }
 
-    /// <summary>UTF-8.</summary>
+    /// <summary>The value of the current label, in UTF-8.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
-    /// <returns>False when there is none left.</returns>
+    /// <returns>False if there are no more labels.</returns>
     public bool Read()
     {
         while (_fields.TryRead())

@@ -2,7 +2,7 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Cuts a range of samples out of a request: to send halves of what is too large at once.</summary>
+/// <summary>Extracts samples from a request, so that an oversized request can be sent in halves.</summary>
 public static class WriteRequestSlice
 {
     /// <summary>Counts the samples of a request, native histograms among them.</summary>
@@ -22,19 +22,20 @@ public static class WriteRequestSlice
         }
     }
 
-    /// <summary>Writes the request of only the samples from <paramref name="first"/> on. Exemplars go with the sample
-    /// before them.</summary>
-    /// <param name="request">As <see cref="WriteRequestWriter"/> writes it: the labels of a series come first.</param>
+    /// <summary>Writes a request with only <paramref name="count"/> samples, starting at <paramref name="first"/>.
+    /// Exemplars stay with the sample before them.</summary>
+    /// <param name="request">A request in which the labels of each series come first, as
+    /// <see cref="WriteRequestWriter"/> writes it.</param>
     /// <param name="destination">At least as long as the request: a part is never longer than the whole.</param>
     /// <returns>Bytes written; 0 when the range is empty.</returns>
     public static int Write(ReadOnlySpan<byte> request, int first, int count, Span<byte> destination) =>
         Write(request, first, count, default, destination);
 
-    /// <summary>Writes the request of only the samples that are wanted.</summary>
-    /// <param name="request">Likewise.</param>
-    /// <param name="wanted">One value a sample.</param>
+    /// <summary>Writes a request with only the selected samples.</summary>
+    /// <param name="request">A request in which the labels of each series come first.</param>
+    /// <param name="wanted">One flag for each sample.</param>
     /// <param name="destination">At least as long as the request.</param>
-    /// <returns>Bytes written; 0 when none is wanted.</returns>
+    /// <returns>The number of bytes written; 0 if no sample is selected.</returns>
     public static int Write(ReadOnlySpan<byte> request, ReadOnlySpan<bool> wanted, Span<byte> destination) =>
         Write(request, 0, wanted.Length, wanted, destination);
 
@@ -86,7 +87,8 @@ public static class WriteRequestSlice
         return written;
     }
 
-    /// <param name="number">Of the sample, from 1; 0 for an exemplar before all samples.</param>
+    /// <param name="number">The number of the sample, counting from 1. It is 0 for an exemplar that precedes all
+    /// samples.</param>
     private static bool IsIn(int number, int first, int count, ReadOnlySpan<bool> wanted) =>
         Math.Max(number, 1) > first && number - first <= count
         && (wanted.IsEmpty || wanted[Math.Max(number, 1) - 1]);

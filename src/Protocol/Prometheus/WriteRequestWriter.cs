@@ -4,18 +4,16 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
-/// <summary>Writes a remote-write 1.0 <c>WriteRequest</c> field by field into the caller's memory. Allocates nothing
-/// but labels, once a series.</summary>
-/// <remarks>
-/// A series' length stands before its samples, so a writer adds up <see cref="SampleBytes"/> first, then writes
-/// <see cref="WriteSeriesHeader"/> and, right behind it, each sample. Requests written one after the other are one
-/// request; the same series may occur several times, its samples in order of time.
-/// </remarks>
+/// <summary>Writes a remote-write 1.0 <c>WriteRequest</c> field by field into the caller's memory, without
+/// allocating.</summary>
+/// <remarks>The length of a series precedes its samples. So the caller first adds up <see cref="SampleBytes"/>, then
+/// calls <see cref="WriteSeriesHeader"/>, and then writes each sample directly after it. Concatenated requests form one
+/// valid request, in which the same series may occur several times, with its samples in time order.</remarks>
 /// <seealso href="docs/formats/fragment.md"/>
 public static class WriteRequestWriter
 {
     internal const int SeriesField = 1;
-    internal const int MetadataField = 3; // of the request, as the series
+    internal const int MetadataField = 3; // a field of the request, like SeriesField
     internal const int SamplesField = 2;
     internal const int ExemplarsField = 3;
     internal const int HistogramsField = 4;
@@ -28,14 +26,15 @@ public static class WriteRequestWriter
         FieldWriter.Bytes(SampleContentBytes(timestamp, value));
 
     /// <summary>Bytes of the series' header alone: its tag, its length and its labels.</summary>
-    /// <param name="labelsLength">Of <see cref="LabelSet.Series"/>.</param>
-    /// <param name="samplesBytes">The sum of <see cref="SampleBytes"/> and of what else the series has.</param>
+    /// <param name="labelsLength">The length of <see cref="LabelSet.Series"/>.</param>
+    /// <param name="samplesBytes">The sum of <see cref="SampleBytes"/>, plus the size of the series' histograms and
+    /// exemplars.</param>
     public static int SeriesHeaderBytes(int labelsLength, int samplesBytes) =>
         FieldWriter.Bytes(labelsLength + samplesBytes) - samplesBytes;
 
-    /// <summary>Writes what precedes a series' samples.</summary>
+    /// <summary>Writes the header that precedes the samples of a series.</summary>
     /// <param name="destination">At least <see cref="SeriesHeaderBytes"/>.</param>
-    /// <param name="labels">As <see cref="LabelSet.Series"/> has them.</param>
+    /// <param name="labels">The encoded labels, as in <see cref="LabelSet.Series"/>.</param>
     /// <returns>Bytes written.</returns>
     public static int WriteSeriesHeader(Span<byte> destination, ReadOnlySpan<byte> labels, int samplesBytes)
     {
@@ -44,7 +43,8 @@ public static class WriteRequestWriter
         return written + labels.Length;
     }
 
-    /// <summary>Writes what precedes a series' samples, and encodes its labels in place.</summary>
+    /// <summary>Writes the header that precedes the samples of a series, encoding the labels directly into the
+    /// destination.</summary>
     /// <returns>Bytes written.</returns>
     internal static int WriteSeriesHeader(
         Span<byte> destination, LabelSet labels, int samplesBytes, WrittenLabels previous)
@@ -56,7 +56,7 @@ public static class WriteRequestWriter
     /// <summary>Writes one sample as a field of its series.</summary>
     /// <param name="destination">At least <see cref="SampleBytes"/>.</param>
     /// <param name="timestamp">Milliseconds since the Unix epoch.</param>
-    /// <param name="value">Written bit by bit: a marker of staleness stays one.</param>
+    /// <param name="value">Its exact bits are written, so that a staleness marker is preserved.</param>
     /// <returns>Bytes written.</returns>
     public static int WriteSample(Span<byte> destination, long timestamp, double value)
     {

@@ -1,6 +1,6 @@
 namespace Weir.Protocol.Protobuf;
 
-/// <summary>Builds one message in memory that is used again for the next.</summary>
+/// <summary>Builds a protobuf message in a buffer that can be reused for the next message.</summary>
 public sealed class FieldBuffer
 {
     private byte[] _bytes = new byte[256];
@@ -10,7 +10,8 @@ public sealed class FieldBuffer
 
     public void Clear() => _used = 0;
 
-    /// <summary>Appends a varint field; of a signed type, the number is already zigzag.</summary>
+    /// <summary>Appends a varint field. For a sint32 or sint64 field, the caller must apply the ZigZag
+    /// encoding.</summary>
     public void Number(int field, ulong value)
     {
         Tag(field, WireType.Varint);
@@ -48,14 +49,14 @@ public sealed class FieldBuffer
 
     public void Raw(byte value) => Reserve(1)[0] = value;
 
-    /// <summary>Appends a number without a field.</summary>
+    /// <summary>Appends a varint without a tag.</summary>
     public void Varint(ulong value)
     {
         Span<byte> bytes = stackalloc byte[Protobuf.Varint.BytesMax];
         Raw(bytes[..Protobuf.Varint.Write(bytes, value)]);
     }
 
-    /// <summary>Appends a fixed number without a field.</summary>
+    /// <summary>Appends a fixed 64-bit number without a tag.</summary>
     public void Fixed64(ulong value) => BitConverter.TryWriteBytes(Reserve(sizeof(ulong)), value);
 
     private void Tag(int field, WireType type) => Varint(((ulong)field << 3) | (ulong)type);

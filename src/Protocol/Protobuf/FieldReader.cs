@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Weir.Protocol.Protobuf;
 
-/// <summary>How a field's value is laid out.</summary>
+/// <summary>The protobuf wire type, which says how a field's value is encoded.</summary>
 public enum WireType
 {
     Varint = 0,
@@ -13,10 +13,11 @@ public enum WireType
 }
 
 /// <summary>Walks the fields of one message. Every length is checked against what is left.</summary>
-/// <remarks>After a false return <see cref="Offset"/> is where the walk stopped: at the end, or at the fault.</remarks>
+/// <remarks>After <see cref="TryRead"/> returns false, <see cref="Offset"/> is the end of the message or the position
+/// of the malformed field.</remarks>
 public ref struct FieldReader(ReadOnlySpan<byte> message)
 {
-    /// <summary>Above the longest length that two bytes state.</summary>
+    /// <summary>The first length that needs more than two bytes as a varint.</summary>
     private const int NearLengthEnd = 1 << 14;
 
     private readonly ReadOnlySpan<byte> _message = message;
@@ -44,7 +45,7 @@ public ref struct FieldReader(ReadOnlySpan<byte> message)
     /// <returns>False at the end and at malformed bytes: <see cref="AtEnd"/> tells them apart.</returns>
     public bool TryRead()
     {
-        // The way of nearly all fields: a tag of one byte, and less than 16 KiB of text or fields.
+        // The fast path for nearly all fields: a one-byte tag, and less than 16 KiB of length-delimited content.
         var message = _message;
         var at = Offset;
         if (at < message.Length && message[at] is var tag && (tag & 0x87) == (int)WireType.Bytes && tag >= 8
@@ -61,9 +62,10 @@ public ref struct FieldReader(ReadOnlySpan<byte> message)
         return TryReadAny();
     }
 
-    /// <summary>Reads a length of one byte or two, whose content is there.</summary>
+    /// <summary>Reads a length prefix of one or two bytes, and checks that the message contains that much
+    /// content.</summary>
     /// <param name="start">Where the content begins.</param>
-    /// <returns>False: it is longer, cut short or malformed.</returns>
+    /// <returns>False if the prefix is longer, or the field is truncated or malformed.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool TryReadNearLength(ReadOnlySpan<byte> message, int at, out int start, out int length)
     {
@@ -105,7 +107,7 @@ public ref struct FieldReader(ReadOnlySpan<byte> message)
                 size = sizeof(uint);
                 break;
             default:
-                return false; // groups are gone since proto2, 6 and 7 never were
+                return false; // groups (3 and 4) are obsolete, and 6 and 7 are undefined
         }
 
         Number = number;

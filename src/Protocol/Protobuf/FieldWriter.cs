@@ -12,7 +12,7 @@ public static class FieldWriter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Bytes(int contentLength) => TagBytes + Varint.Bytes((uint)contentLength) + contentLength;
 
-    /// <summary>Writes what stands before a content of <paramref name="length"/> bytes.</summary>
+    /// <summary>Writes the tag and the length prefix for <paramref name="length"/> bytes of content.</summary>
     /// <returns>Bytes written.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int WriteTag(Span<byte> destination, int field, int length)

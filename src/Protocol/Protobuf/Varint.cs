@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Weir.Protocol.Protobuf;
 
-/// <summary>Protocol Buffers' variable-length integers: 7 bits a byte, lowest first.</summary>
+/// <summary>The variable-length integers of Protocol Buffers: 7 bits per byte, least significant first.</summary>
 public static class Varint
 {
     /// <summary>Longest form of a 64-bit value.</summary>
@@ -29,17 +29,18 @@ public static class Varint
         return written;
     }
 
-    /// <summary>The form of a signed number in which small ones are short, also below zero.</summary>
+    /// <summary>Applies the ZigZag encoding, which gives small negative numbers a short varint.</summary>
     public static ulong ZigZag(long value) => (ulong)((value << 1) ^ (value >> 63));
 
-    /// <summary>The number that <see cref="ZigZag"/> made this one of.</summary>
+    /// <summary>Reverses <see cref="ZigZag"/>.</summary>
     public static long FromZigZag(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
 
-    /// <returns>False, nothing consumed, when it is cut short, above 64 bits or longer than 10 bytes.</returns>
+    /// <returns>False, with nothing consumed, if the varint is truncated, exceeds 64 bits or is longer than 10
+    /// bytes.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> source, out ulong value, out int consumed)
     {
-        // Nearly all are tags and lengths of one byte or two.
+        // Nearly all varints are tags and lengths of one or two bytes.
         if (source.Length >= 2 && source[0] < 0x80)
         {
             (value, consumed) = (source[0], 1);

@@ -2,18 +2,20 @@ using System.Buffers;
 
 namespace Weir.Protocol.Snappy;
 
-/// <summary>Reads raw Snappy blocks from anywhere, with Snappier. What it accepts is safe to join.</summary>
+/// <summary>Decompresses untrusted raw Snappy blocks with Snappier. A block that passes is safe to join with others:
+/// see <see cref="SnappyJoiner"/>.</summary>
 /// <seealso href="docs/decisions/0002-own-snappy-encoder.md"/>
 public static unsafe class SnappyDecoder
 {
     /// <summary>Largest uncompressed length accepted: 1 GiB. Callers with a tighter limit check it first.</summary>
     public const int UncompressedBytesMax = 1 << 30;
 
-    /// <summary>By tag: the bytes that its element takes and yields. A table, because the kinds follow each other in
-    /// no order that a processor could guess.</summary>
+    /// <summary>For each tag: how many input bytes its element occupies, and how many output bytes it yields. This is a
+    /// table because branches on the element's kind would be unpredictable.</summary>
     private static readonly (byte Takes, byte Yields)[] Elements = [.. Enumerable.Range(0, 256).Select(Describe)];
 
-    /// <summary>The length that the block states, before anything is trusted or allocated.</summary>
+    /// <summary>Reads the uncompressed length from the block's preamble, so that callers can check it before they
+    /// allocate.</summary>
     /// <returns>False when the preamble is malformed or above <see cref="UncompressedBytesMax"/>.</returns>
     public static bool TryGetUncompressedLength(ReadOnlySpan<byte> block, out int length)
     {
@@ -25,9 +27,9 @@ public static unsafe class SnappyDecoder
     }
 
     /// <summary>Decompresses the whole block.</summary>
-    /// <param name="destination">At least as long as the block states; bytes behind <paramref name="written"/> keep
-    /// their values. On failure its content is undefined.</param>
-    /// <returns>False when the block is malformed, does not yield exactly what it states, or does not fit.</returns>
+    /// <param name="destination">At least as long as the block's stated length. Bytes after <paramref name="written"/>
+    /// are not changed. After a failure, the content is undefined.</param>
+    /// <returns>False if the block is malformed, does not yield exactly its stated length, or does not fit.</returns>
     public static bool TryDecompress(ReadOnlySpan<byte> block, Span<byte> destination, out int written)
     {
         written = 0;
@@ -40,9 +42,10 @@ public static unsafe class SnappyDecoder
         return true;
     }
 
-    /// <summary>Whether the elements end with the body and yield exactly what is stated.</summary>
-    /// <remarks>Snappier reads blocks as streams: it takes a last element that is cut short. Joined with another body,
-    /// that element would take in the other's bytes.</remarks>
+    /// <summary>Whether the last element ends exactly at the end of the body, and the elements yield exactly the stated
+    /// length.</summary>
+    /// <remarks>Snappier reads blocks as streams, and accepts a truncated last element. If such a body were joined with
+    /// another, that element would consume the other body's bytes.</remarks>
     internal static bool HasWholeElements(ReadOnlySpan<byte> body, uint stated)
     {
         var elements = Elements;
@@ -52,7 +55,7 @@ public static unsafe class SnappyDecoder
             var (takes, yields) = elements[body[(int)at]];
             if (yields == 0)
             {
-                // A long literal: its length stands behind the tag, minus one.
+                // A long literal: its length minus one follows the tag.
                 if (body.Length - at < takes) return false;
                 var length = 1L;
                 for (var i = 1; i < takes; i++) length += (long)body[(int)at + i] << (8 * (i - 1));
@@ -85,7 +88,8 @@ public static unsafe class SnappyDecoder
             return TryDecode(new ReadOnlySequence<byte>(new PinnedBytes(input, block.Length).Memory), destination);
     }
 
-    /// <summary>Straight into the destination: for spans, Snappier would decode into a buffer of its own.</summary>
+    /// <summary>Decodes directly into the destination. Snappier's overload for spans would decode into a buffer of its
+    /// own first.</summary>
     internal static bool TryDecode(in ReadOnlySequence<byte> block, Span<byte> destination)
     {
         fixed (byte* output = destination)
@@ -96,7 +100,7 @@ public static unsafe class SnappyDecoder
                 Snappier.Snappy.Decompress(block, target);
                 return target.IsFull;
             }
-            // A copy reaches before the start of the block, or a piece follows when all is decoded.
+            // A copy refers to data before the start of the block, or more input follows after the block is complete.
             catch (Exception fault) when (fault is InvalidDataException or InvalidOperationException)
             {
                 return false;
@@ -104,7 +108,7 @@ public static unsafe class SnappyDecoder
         }
     }
 
-    /// <summary>A pinned span as memory, and as a writer that has just this memory.</summary>
+    /// <summary>Exposes a pinned span as memory, and as a buffer writer that cannot grow beyond that span.</summary>
     private sealed class PinnedBytes(byte* start, int length) : MemoryManager<byte>, IBufferWriter<byte>
     {
         private int _written;

@@ -4,7 +4,8 @@ using System.Runtime.CompilerServices;
 
 namespace Weir.Protocol.Snappy;
 
-/// <summary>Compresses to the raw Snappy block format. Not thread-safe: one instance an owner, reused.</summary>
+/// <summary>Compresses to the raw Snappy block format. An instance is meant to be reused, and is not
+/// thread-safe.</summary>
 /// <remarks>
 /// Allocates nothing after construction. The same input always gives the same bytes, whatever was compressed before.
 /// Unlike libsnappy it does not restart at every 64 KiB: the table keeps the low 16 bits of positions, which is all
@@ -28,33 +29,35 @@ public sealed unsafe class SnappyEncoder
     private const int StrideMax = 64 << StrideShift;
     private const int StrideShift = 5;
 
-    // Every second position is looked up: a fifth less time, 1 % more bytes for JSON logs. What begins between two is
-    // found a byte later, and extended backwards.
+    // Only every second position is looked up, which takes a fifth less time and 1 % more bytes for JSON logs. A match
+    // that begins at a skipped position is found a byte later, and extended backwards.
     private const int StrideMin = 2 << StrideShift;
 
-    // Which bytes enter the hash. Six are a third faster than four, as chance matches are rarely worth a copy.
+    // Masks for the bytes that are hashed. Six bytes are a third faster than four, as chance matches are rarely worth a
+    // copy.
     private const ulong SixBytes = 0xFFFF_FFFF_FFFF;
     private const ulong EightBytes = ulong.MaxValue;
 
     private readonly ushort[] _table = GC.AllocateUninitializedArray<ushort>(1 << TableBits);
 
-    /// <summary>Bytes that a block of this many source bytes takes at most, the encoder's slack included.</summary>
+    /// <summary>The maximum size of the block for a source of this length, including the encoder's scratch
+    /// space.</summary>
     /// <exception cref="ArgumentOutOfRangeException">Negative or above <see cref="SourceBytesMax"/>.</exception>
     public static int MaxCompressedLength(int sourceLength)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(sourceLength);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(sourceLength, SourceBytesMax);
 
-        // A literal costs at most 5 bytes more than it holds and only the first can be without a copy before it,
-        // a copy saves at least one; 32 is the preamble plus the slack of 16-byte moves. A sixth is libsnappy's margin.
+        // A literal adds at most 5 bytes of overhead. Each literal but the first follows a copy, which saves at least
+        // one byte. 32 covers the preamble and the overrun of 16-byte moves. A sixth is libsnappy's margin.
         return 32 + sourceLength + sourceLength / 6;
     }
 
     /// <summary>Compresses all of <paramref name="source"/> into one block, preamble included.</summary>
-    /// <param name="destination">At least <see cref="MaxCompressedLength"/> bytes; those behind the result are
-    /// scratch.</param>
-    /// <param name="isLongMatched">Looks for matches of 8 bytes. Spans take a seventh less time and 5 % fewer bytes,
-    /// text takes up to a tenth more.</param>
+    /// <param name="destination">At least <see cref="MaxCompressedLength"/> bytes. Bytes after the result may be
+    /// overwritten.</param>
+    /// <param name="isLongMatched">Whether to look for matches of 8 bytes. For trace spans, this takes a seventh less
+    /// time and 5 % fewer bytes. For text, it takes up to a tenth more bytes.</param>
     /// <returns>Bytes of the block.</returns>
     /// <exception cref="ArgumentException">The destination is too small.</exception>
     public int Compress(ReadOnlySpan<byte> source, Span<byte> destination, bool isLongMatched = false)
@@ -113,7 +116,7 @@ public sealed unsafe class SnappyEncoder
         return literal < end ? WriteLiteral(output, literal, (int)(end - literal)) : output;
     }
 
-    /// <summary>Looks for 4 equal bytes at most 64 KiB back; steps wider the longer nothing is found.</summary>
+    /// <summary>Searches for 4 equal bytes at most 64 KiB back. The step grows the longer no match is found.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static byte* FindMatch(
         byte* input, byte* position, byte* limit, ushort* table, ulong hashed, out byte* candidate)
@@ -136,7 +139,8 @@ public sealed unsafe class SnappyEncoder
         return null;
     }
 
-    /// <summary>After a copy: enters the byte before, and looks whether another copy follows at once.</summary>
+    /// <summary>Called after a copy. Adds the previous position to the hash table, and checks whether another match
+    /// starts immediately.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryMatchHere(
         byte* input, byte* position, ushort* table, ulong hashed, out byte* candidate)
@@ -155,7 +159,7 @@ public sealed unsafe class SnappyEncoder
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static nuint Hash(ulong bytes) => (nuint)(bytes * 0x9E3779B97F4A7C15 >> (64 - TableBits));
 
-    /// <summary>Equal bytes from here on, at most up to the end.</summary>
+    /// <summary>Counts the equal bytes at the two positions, stopping at <paramref name="end"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int MatchLength(byte* position, byte* candidate, byte* end)
     {
@@ -186,7 +190,7 @@ public sealed unsafe class SnappyEncoder
         if (length > SnappyFormat.ShortLiteralMax) return WriteLiteral(output, literal, length);
         if (length == 0) return output;
 
-        // The moves may overrun: the source has TailBytes behind the literal, the target its slack.
+        // The moves may overrun, because the source has TailBytes after the literal and the output has scratch space.
         *output = (byte)((length - 1) << 2);
         SnappyFormat.Move(literal, output + 1);
         for (var moved = SnappyFormat.MoveBytes; moved < length; moved += SnappyFormat.MoveBytes)
@@ -241,7 +245,7 @@ public sealed unsafe class SnappyEncoder
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static byte* WriteCopyFar(byte* output, uint offset, int length)
     {
-        // One 4-byte move for three bytes; the fourth is written over, or lies in the slack.
+        // One 4-byte store writes the three bytes. The fourth byte is overwritten later, or lies in the scratch space.
         Unsafe.WriteUnaligned(output, (uint)(SnappyFormat.CopyFar | ((length - 1) << 2)) | (offset << 8));
         return output + 3;
     }

@@ -8,27 +8,28 @@ internal static unsafe class SnappyFormat
     /// <summary>Longest preamble: a 32-bit length in groups of 7 bits.</summary>
     public const int PreambleBytesMax = 5;
 
-    /// <summary>Element kind, in the two low bits of its tag.</summary>
+    /// <summary>The element kind of a literal. The kind is in the two low bits of an element's tag.</summary>
     public const int Literal = 0;
 
-    /// <summary>The longest literal whose length stands in its tag.</summary>
+    /// <summary>The longest literal whose length fits into its tag.</summary>
     public const int ShortLiteralMax = 60;
 
-    /// <summary>4 to 11 bytes, 11-bit offset: 2 bytes in all.</summary>
+    /// <summary>A copy of 4 to 11 bytes with an 11-bit offset, encoded in 2 bytes.</summary>
     public const int CopyNear = 1;
 
-    /// <summary>1 to 64 bytes, 16-bit offset: 3 bytes in all.</summary>
+    /// <summary>A copy of 1 to 64 bytes with a 16-bit offset, encoded in 3 bytes.</summary>
     public const int CopyFar = 2;
 
-    /// <summary>1 to 64 bytes, 32-bit offset: 5 bytes in all. Never written by this encoder.</summary>
+    /// <summary>A copy of 1 to 64 bytes with a 32-bit offset, encoded in 5 bytes. Weir's encoder never writes
+    /// it.</summary>
     public const int CopyFarthest = 3;
 
     /// <summary>Bytes of one <see cref="Move"/>.</summary>
     public const int MoveBytes = 16;
 
-    /// <summary>Copies 16 bytes with one instruction each way.</summary>
-    /// <remarks>Not with <c>Vector128.Store</c>: a method that calls it is not compiled before the program runs, and
-    /// the slow code that it begins with takes twice the time for small blocks.</remarks>
+    /// <summary>Copies 16 bytes with one load and one store.</summary>
+    /// <remarks>This avoids <c>Vector128.Store</c>, because a method that calls it is not compiled ahead of time. The
+    /// JIT's initial code for such a method takes twice as long for small blocks.</remarks>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Move(byte* from, byte* to) => Unsafe.CopyBlockUnaligned(to, from, MoveBytes);
 

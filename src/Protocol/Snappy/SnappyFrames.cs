@@ -3,30 +3,31 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Protocol.Snappy;
 
-/// <summary>Reads the framing format of Snappy: blocks with checksums, in which streams are packed.</summary>
+/// <summary>Reads the Snappy framing format, which splits a stream into blocks with checksums.</summary>
 public static class SnappyFrames
 {
-    /// <summary>Of each frame: its type and the length of what follows.</summary>
+    /// <summary>The size of a frame's header, which has the frame's type and the length of its content.</summary>
     private const int HeaderBytes = 4;
 
     private const int ChecksumBytes = 4;
 
-    /// <summary>Largest content of a frame, unpacked.</summary>
+    /// <summary>The maximum uncompressed size of a frame's content.</summary>
     private const int ContentBytesMax = 64 * 1024;
 
     private const byte Compressed = 0;
     private const byte Uncompressed = 1;
 
-    /// <summary>Frames of this type and above may be left out; those between must not.</summary>
+    /// <summary>Frames of this type and above may be skipped. Unknown types below it are errors.</summary>
     private const byte Skippable = 0x80;
 
     /// <summary>The first frame of a stream: type 0xff, 6 bytes, "sNaPpY".</summary>
     private static ReadOnlySpan<byte> Identifier => [0xff, 6, 0, 0, 0x73, 0x4e, 0x61, 0x50, 0x70, 0x59];
 
-    /// <summary>Whether this is a stream of frames. No valid block begins like one.</summary>
+    /// <summary>Whether the bytes are in the framing format. No valid raw block begins in the same way.</summary>
     public static bool IsStream(ReadOnlySpan<byte> bytes) => bytes.StartsWith(Identifier);
 
-    /// <summary>The length that the frames state, before anything is trusted or allocated.</summary>
+    /// <summary>Adds up the uncompressed lengths that the frames state, so that callers can check the total before they
+    /// allocate.</summary>
     /// <returns>False when a frame is malformed.</returns>
     public static bool TryGetUncompressedLength(ReadOnlySpan<byte> stream, out long length)
     {
@@ -87,6 +88,7 @@ public static class SnappyFrames
         return length <= ContentBytesMax;
     }
 
-    /// <summary>A checksum of data that holds its own checksum is weak, so the format changes it.</summary>
+    /// <summary>Masks a checksum as the format requires, because a CRC is weak over data that contains its own
+    /// CRC.</summary>
     private static uint Mask(uint checksum) => ((checksum >> 15) | (checksum << 17)) + 0xa282ead8;
 }

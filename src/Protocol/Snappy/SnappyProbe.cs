@@ -3,28 +3,29 @@ using System.Security.Cryptography;
 
 namespace Weir.Protocol.Snappy;
 
-/// <summary>Decompresses a block joined with a known one. If that one comes out right, any other would. This saves
-/// the walk of <see cref="SnappyDecoder.TryDecompress"/>, two fifths of its time.</summary>
+/// <summary>Decompresses a block with a known probe block appended. If the probe decodes correctly, the block is safe
+/// to join with any other. This avoids the validation pass of <see cref="SnappyDecoder.TryDecompress"/>, which takes
+/// two fifths of its time.</summary>
 /// <seealso href="docs/decisions/0002-own-snappy-encoder.md"/>
 internal static class SnappyProbe
 {
-    /// <summary>What the probe yields: its secret, twice.</summary>
+    /// <summary>The uncompressed size of the probe, which decodes to two copies of the secret.</summary>
     public const int Bytes = 2 * SecretBytes;
 
     private const int SecretBytes = 16;
     private const byte LiteralTag = (SecretBytes - 1) << 2;
 
-    // Read as a tag, such a byte is a copy from 2 GiB back, which fails.
+    // If a secret byte with these bits is read as a tag, it is a copy from 2 GiB back, which fails.
     private const byte NoTag = 0x80 | SnappyFormat.CopyFarthest;
 
-    /// <summary>No sender can write it itself.</summary>
+    /// <summary>Random bytes, so that no sender can forge the probe's output.</summary>
     private static readonly byte[] Secret =
         Array.ConvertAll(RandomNumberGenerator.GetBytes(SecretBytes), one => (byte)(one | NoTag));
 
     private static readonly byte[] Probe = [LiteralTag, .. Secret, LiteralTag | SnappyFormat.CopyFar, SecretBytes, 0];
 
     /// <summary>Accepts the same blocks as <see cref="SnappyDecoder.TryDecompress"/>.</summary>
-    /// <param name="destination">As long as the block must state, and <see cref="Bytes"/> more.</param>
+    /// <param name="destination">Exactly as long as the expected uncompressed length plus <see cref="Bytes"/>.</param>
     public static bool TryDecompress(ReadOnlyMemory<byte> block, Span<byte> destination)
     {
         var length = destination.Length - Bytes;
@@ -35,7 +36,7 @@ internal static class SnappyProbe
         if (!SnappyDecoder.TryDecode(joined, destination)
             || !destination[length..].StartsWith(Secret) || !destination.EndsWith(Secret)) return false;
 
-        // A literal that is cut short may have taken in the probe's tag and secret. Only the walk tells.
+        // A truncated literal may have consumed the probe's tag and secret. Only the full validation can detect that.
         return destination[..length] is not [.., LiteralTag]
             || SnappyDecoder.HasWholeElements(block.Span[body..], stated);
     }

@@ -2,38 +2,41 @@ using System.Buffers;
 
 namespace Weir.Protocol.Syslog;
 
-/// <summary>What Cisco's devices may write besides RFC 3164; each is read where it is there.</summary>
+/// <summary>The fields that Cisco devices may add to an RFC 3164 header. Each enabled field is parsed if it is
+/// present.</summary>
 [Flags]
 public enum CiscoParts
 {
     None = 0,
 
-    /// <summary><c>237: </c> behind the priority.</summary>
+    /// <summary>A counter such as <c>237: </c> after the priority.</summary>
     MessageCounter = 1,
 
-    /// <summary><c>router1: </c> before the time.</summary>
+    /// <summary>A host name such as <c>router1: </c> before the time.</summary>
     Hostname = 2,
 
-    /// <summary><c>000485: </c> before the time.</summary>
+    /// <summary>A sequence number such as <c>000485: </c> before the time.</summary>
     Sequence = 4,
 
-    /// <summary><c>19:46:03.295</c>.</summary>
+    /// <summary>Fractions of a second, as in <c>19:46:03.295</c>.</summary>
     SecondFractions = 8,
 
     All = MessageCounter | Hostname | Sequence | SecondFractions,
 }
 
-/// <summary>Reads messages of RFC 3164, and what calls itself that; allocates nothing.</summary>
-/// <remarks>Only the priority must be there: what cannot be told apart stays in the text (section 4.3.2).</remarks>
+/// <summary>Parses RFC 3164 messages and their common variants, without allocating.</summary>
+/// <remarks>Only the priority is required. Anything that cannot be recognized stays in the text (section
+/// 4.3.2).</remarks>
 public static class Rfc3164
 {
     /// <summary>Counter, sequence number and host.</summary>
     private const int CiscoPartsMax = 3;
 
-    /// <summary>Promtail's limit.</summary>
+    /// <summary>The maximum length of a tag, as in Promtail.</summary>
     private const int TagBytesMax = 48;
 
-    /// <summary>An IPv6 address has more, unless it has <c>::</c>.</summary>
+    /// <summary>The number of colons in a MAC address. An IPv6 address has more, unless it contains
+    /// <c>::</c>.</summary>
     private const int MacColons = 5;
 
     private static readonly SearchValues<byte> OfTags =
@@ -42,10 +45,11 @@ public static class Rfc3164
     private static readonly SearchValues<byte> OfAddresses = SearchValues.Create("0123456789abcdefABCDEF:."u8);
 
     /// <param name="source">One message without its framing.</param>
-    /// <param name="now">Nanoseconds since the epoch: a time that names no year is the nearest to it, in UTC.</param>
-    /// <param name="fault">What is wrong, "" otherwise. Also set where a head is there and cannot be read: all behind
-    /// the priority is text then.</param>
-    /// <returns>False without a priority.</returns>
+    /// <param name="now">The current time in nanoseconds since the epoch. A timestamp without a year is read as UTC, in
+    /// the year that puts it nearest to this time.</param>
+    /// <param name="fault">The error message, or "". It is also set, although the result is true, if the message has a
+    /// header that cannot be parsed. Everything after the priority is then the text.</param>
+    /// <returns>False if the message has no priority.</returns>
     public static bool TryParse(
         ReadOnlySpan<byte> source, long now, CiscoParts cisco, out SyslogMessage message, out string fault)
     {
@@ -59,7 +63,7 @@ public static class Rfc3164
         if (cisco != CiscoParts.None) ReadCiscoParts(ref rest, cisco, ref read);
         if (TryReadTime(ref rest, now, cisco, ref read))
         {
-            // Cisco's colon behind the time: the host's name does not follow.
+            // If Cisco's colon follows the time, no host name follows.
             if (!rest.IsEmpty && rest[0] == ':') rest = rest[1..].TrimStart((byte)' ');
             else ReadHostname(ref rest, ref read);
             ReadTag(ref rest, ref read);
@@ -76,12 +80,12 @@ public static class Rfc3164
         return true;
     }
 
-    /// <param name="rest">What follows the priority.</param>
+    /// <param name="rest">The text after the priority.</param>
     internal static bool IsRfc5424Header(ReadOnlySpan<byte> rest) =>
         rest.StartsWith("1 - "u8) || (rest.StartsWith("1 "u8) && SyslogTime.LooksLikeOne(rest[2..]));
 
     /// <summary>Whether a timestamp follows the priority, directly or after Cisco's fields.</summary>
-    /// <param name="rest">What follows the priority.</param>
+    /// <param name="rest">The text after the priority.</param>
     internal static bool StartsWithTime(ReadOnlySpan<byte> rest)
     {
         SyslogMessage ignored = default;
@@ -89,13 +93,14 @@ public static class Rfc3164
         return SyslogTime.LooksLikeOne(WithoutMark(rest));
     }
 
-    /// <returns>"" for a message that has no head, which the RFC allows.</returns>
+    /// <returns>The error message, or "" for a message without a header, which the RFC allows.</returns>
     private static string FaultOfHead(ReadOnlySpan<byte> rest, long now)
     {
         if (IsRfc5424Header(rest))
             return "it has the head of RFC 5424: set syslog_format to rfc5424 if senders use that";
         SyslogMessage ignored = default;
-        // Not behind a word and a colon: that is a tag, and the time is part of the text.
+        // Cisco's fields are skipped only if they start with a digit or a colon. A word before a colon is a tag, and a
+        // time after it is part of the text.
         if (rest is [(>= (byte)'0' and <= (byte)'9') or (byte)':', ..])
             ReadCiscoParts(ref rest, CiscoParts.All, ref ignored);
         if (!SyslogTime.LooksLikeOne(WithoutMark(rest))) return "";
@@ -104,8 +109,8 @@ public static class Rfc3164
             : "the time in its head is no valid time";
     }
 
-    /// <summary>The host may stand before, between or behind the numbers. Of two numbers the counter is the
-    /// first.</summary>
+    /// <summary>Reads Cisco's fields. The host name may come before, between or after the numbers. If there are two
+    /// numbers, the first is the counter.</summary>
     private static void ReadCiscoParts(
         scoped ref ReadOnlySpan<byte> rest, CiscoParts wanted, scoped ref SyslogMessage message)
     {
@@ -114,7 +119,7 @@ public static class Rfc3164
             var text = rest.TrimStart((byte)' ');
             if (!TryReadPart(text, out var part)) return;
             var behind = text[(part.Length + 2)..];
-            // A device without a counter sends its colon all the same.
+            // A device without a counter still sends the counter's colon.
             var kind = part.IsEmpty ? (index == 0 ? wanted & CiscoParts.MessageCounter : CiscoParts.None)
                 : IsNumber(part) ? KindOfNumber(wanted, index, behind) : CiscoParts.Hostname;
             if (!wanted.HasFlag(kind)) return;
@@ -126,13 +131,14 @@ public static class Rfc3164
         }
     }
 
-    /// <summary>A number behind the host is the sequence number, unless another one follows.</summary>
+    /// <summary>Decides whether a number is the counter or the sequence number. A number after the host name is the
+    /// sequence number, unless another number follows.</summary>
     private static CiscoParts KindOfNumber(CiscoParts wanted, int index, ReadOnlySpan<byte> behind) =>
         wanted.HasFlag(CiscoParts.MessageCounter) && (index == 0 || !wanted.HasFlag(CiscoParts.Sequence)
             || (TryReadPart(behind, out var next) && IsNumber(next)))
             ? CiscoParts.MessageCounter : CiscoParts.Sequence;
 
-    /// <summary>A word before a colon and a space. It may be empty.</summary>
+    /// <summary>Reads a word that ends with a colon and a space. The word may be empty.</summary>
     private static bool TryReadPart(ReadOnlySpan<byte> text, out ReadOnlySpan<byte> part)
     {
         var end = text.IndexOf((byte)' ') - 1;
@@ -146,7 +152,8 @@ public static class Rfc3164
     private static ReadOnlySpan<byte> WithoutZeros(ReadOnlySpan<byte> number) =>
         number.TrimStart((byte)'0') is { IsEmpty: false } digits ? digits : "0"u8;
 
-    /// <summary>An asterisk or a point before the time says that the device's clock is not set.</summary>
+    /// <summary>Removes an asterisk or a dot before the time, with which a device says that its clock is not
+    /// set.</summary>
     private static ReadOnlySpan<byte> WithoutMark(ReadOnlySpan<byte> text)
     {
         text = text.TrimStart((byte)' ');
@@ -166,7 +173,7 @@ public static class Rfc3164
         return true;
     }
 
-    /// <summary>The next word, unless it is a tag or the beginning of the text.</summary>
+    /// <summary>Reads the next word as the host name, unless it is a tag or the beginning of the text.</summary>
     private static void ReadHostname(scoped ref ReadOnlySpan<byte> rest, scoped ref SyslogMessage message)
     {
         var end = rest.IndexOf((byte)' ');
@@ -177,7 +184,8 @@ public static class Rfc3164
         rest = rest[(end + 1)..];
     }
 
-    /// <summary>An address of IPv6 or a MAC address; not <c>CEF:0|…</c>, a URL or <c>10:15:32</c>.</summary>
+    /// <summary>Whether the word is an IPv6 or MAC address, as opposed to <c>CEF:0|…</c>, a URL or
+    /// <c>10:15:32</c>.</summary>
     private static bool IsAddress(ReadOnlySpan<byte> word)
     {
         var end = word.IndexOfAnyExcept(OfAddresses);
@@ -197,7 +205,8 @@ public static class Rfc3164
         return address.Count((byte)':') < MacColons && address.IndexOf("::"u8) < 0;
     }
 
-    /// <summary><c>name: </c> or <c>name[id]: </c>. Behind an id, colon or space is enough.</summary>
+    /// <summary>Reads a tag of the form <c>name: </c> or <c>name[id]: </c>. After an id, either the colon or the space
+    /// is enough.</summary>
     private static void ReadTag(scoped ref ReadOnlySpan<byte> rest, scoped ref SyslogMessage message)
     {
         var text = rest.TrimStart((byte)' ');
@@ -214,7 +223,7 @@ public static class Rfc3164
         }
         else if (after is [_, not ((byte)' ' or (byte)'\t'), ..])
         {
-            // As in Promtail, `app:text` names the app and stays whole.
+            // As in Promtail, `app:text` sets the app name, and also stays in the text.
             if (IsNameBeforeText(text, end)) message.AppName = text[..end];
             return;
         }

@@ -3,15 +3,15 @@ using Weir.Protocol.Time;
 namespace Weir.Protocol.Syslog;
 
 /// <summary>Reads messages of RFC 5424; allocates nothing.</summary>
-/// <remarks>More lenient than the RFC where nothing is lost by it: fields may be longer than it allows.</remarks>
+/// <remarks>More lenient than the RFC where that loses nothing: fields may be longer than the RFC allows.</remarks>
 public static class Rfc5424
 {
     private const int VersionDigitsMax = 3;
 
     /// <param name="source">One message without its framing.</param>
-    /// <param name="fault">What is wrong, "" otherwise.</param>
-    /// <param name="hasStructuredData">False: the text stands where the structured data should, as Heroku writes
-    /// it.</param>
+    /// <param name="fault">The error message, or "" on success.</param>
+    /// <param name="hasStructuredData">False if the text comes in place of the structured data, as in Heroku's
+    /// messages.</param>
     /// <returns>False when malformed.</returns>
     public static bool TryParse(
         ReadOnlySpan<byte> source, out SyslogMessage message, out string fault, bool hasStructuredData = true)
@@ -30,7 +30,7 @@ public static class Rfc5424
         message.AppName = ValueOf(Field(ref rest));
         message.ProcessId = ValueOf(Field(ref rest));
         message.MessageId = ValueOf(Field(ref rest));
-        // These fields become labels. A line break in one is the end of a message that was cut.
+        // These fields become labels. A line break in them means that a message was truncated there.
         if (head[..^rest.Length].ContainsAnyInRange((byte)0, (byte)(' ' - 1)))
             return Fail("a control character in its head", out fault);
         if (!hasStructuredData)
@@ -54,7 +54,7 @@ public static class Rfc5424
 
     private static ReadOnlySpan<byte> ByteOrderMark => [0xef, 0xbb, 0xbf];
 
-    /// <summary>What stands before the next space, which is passed over.</summary>
+    /// <summary>Returns the text up to the next space, and skips that space.</summary>
     private static ReadOnlySpan<byte> Field(scoped ref ReadOnlySpan<byte> rest)
     {
         var end = rest.IndexOf((byte)' ');

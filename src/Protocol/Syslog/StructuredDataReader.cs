@@ -1,7 +1,7 @@
 namespace Weir.Protocol.Syslog;
 
 /// <summary>Walks the parameters of <c>[id name="value" …][id …]</c>, allocating nothing.</summary>
-/// <param name="elements">As <see cref="SyslogMessage.StructuredData"/> has them: checked.</param>
+/// <param name="elements">Validated elements from <see cref="SyslogMessage.StructuredData"/>.</param>
 public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
 {
     private ReadOnlySpan<byte> _rest = elements;
@@ -11,11 +11,11 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
 
     public ReadOnlySpan<byte> Name { get; private set; }
 
-    /// <summary>As it was sent: quotes, backslashes and closing brackets have a backslash before them.</summary>
+    /// <summary>The value as it was sent, with a backslash before quotes, backslashes and closing brackets.</summary>
     public ReadOnlySpan<byte> Escaped { get; private set; }
 
     /// <summary>Goes to the next parameter.</summary>
-    /// <returns>False when there is none.</returns>
+    /// <returns>False if there are no more parameters.</returns>
     public bool Read()
     {
         while (!_rest.IsEmpty)
@@ -51,7 +51,7 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
         var written = 0;
         for (var i = 0; i < escaped.Length; i++)
         {
-            // Before anything else a backslash is no escape (RFC 5424, 6.3.3).
+            // A backslash before any other character is not an escape (RFC 5424, 6.3.3).
             if (escaped[i] == '\\' && i + 1 < escaped.Length
                 && escaped[i + 1] is ((byte)'"' or (byte)'\\' or (byte)']'))
                 i++;
@@ -61,8 +61,8 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
         return written;
     }
 
-    /// <summary>How long the elements are that the text begins with.</summary>
-    /// <returns>0 when they are malformed, or there is none.</returns>
+    /// <summary>Returns the length of the structured data elements at the start of the text.</summary>
+    /// <returns>0 if the elements are malformed, or there are none.</returns>
     internal static int LengthOf(ReadOnlySpan<byte> text)
     {
         var at = 0;
@@ -83,7 +83,7 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
         while (at < text.Length)
         {
             if (text[at] == ']') return at + 1;
-            if (text[at..].StartsWith(" ]"u8)) return at + 2; // against the RFC, as OpenStack Swift writes it
+            if (text[at..].StartsWith(" ]"u8)) return at + 2; // violates the RFC, but OpenStack Swift writes it
             if (text[at] != ' ') return 0;
             var name = NameLength(text[(at + 1)..]);
             at += 1 + name;

@@ -2,7 +2,7 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Protocol.Syslog;
 
-/// <summary>What <see cref="SyslogFrames.Read"/> came to.</summary>
+/// <summary>The result of <see cref="SyslogFrames.Read"/>.</summary>
 public enum FrameToken
 {
     /// <summary>A message; it may be malformed.</summary>
@@ -14,23 +14,25 @@ public enum FrameToken
     /// <summary>The first piece of a message that is too long.</summary>
     TooLong,
 
-    /// <summary>Another piece of it.</summary>
+    /// <summary>A further piece of a message that is too long.</summary>
     MoreOfTooLong,
 
-    /// <summary>A message that ends before its length says, for nothing comes behind it.</summary>
+    /// <summary>A message that is shorter than its length prefix, because the stream has ended.</summary>
     Cut,
 }
 
-/// <summary>Finds the messages of a TCP stream (RFC 6587): each with its length before it, or with a line feed or zero
-/// byte behind it.</summary>
-/// <remarks>The first byte that is a digit or <c>&lt;</c> tells which. Where a length is missing, all up to the end of
-/// the line is taken: all bytes but framing and empty lines come out. State of one connection; allocates
-/// nothing.</remarks>
-/// <param name="messageBytesMax">Of one message, framing excepted; longer ones come in pieces.</param>
-/// <param name="delimiter">Null: as above; otherwise all messages end in it, whatever they begin with.</param>
+/// <summary>Splits a TCP stream into syslog messages (RFC 6587). Each message has either a length prefix, or a line
+/// feed or zero byte at its end.</summary>
+/// <remarks>The first message that starts with a digit or <c>&lt;</c> decides the framing. If a length prefix is
+/// missing, the rest of the line is the message, so only framing and empty lines are ever dropped. An instance holds
+/// the state of one connection, and does not allocate.</remarks>
+/// <param name="messageBytesMax">The maximum size of one message without its framing. Longer messages are returned in
+/// pieces.</param>
+/// <param name="delimiter">The byte that ends every message, or null to detect the framing.</param>
 public sealed class SyslogFrames(int messageBytesMax, byte? delimiter = null)
 {
-    /// <summary>Bytes that framing adds to a message at the most: what a buffer needs beyond the message.</summary>
+    /// <summary>The maximum size of a message's framing. A buffer needs this much room in addition to the
+    /// message.</summary>
     public const int OverheadMax = 16;
 
     private const int LengthDigitsMax = 9;
@@ -39,9 +41,10 @@ public sealed class SyslogFrames(int messageBytesMax, byte? delimiter = null)
     private bool _isInPieces;
     private int _left;
 
-    /// <param name="bytes">What came and was not consumed.</param>
-    /// <param name="atEnd">Nothing comes behind it.</param>
-    /// <param name="consumed">Bytes to leave out at the next call; whatever the token is.</param>
+    /// <param name="bytes">The received bytes that have not been consumed yet.</param>
+    /// <param name="atEnd">Whether the stream ends after these bytes.</param>
+    /// <param name="consumed">The number of bytes that the caller must drop before the next call, whichever token is
+    /// returned.</param>
     /// <param name="message">Within <paramref name="bytes"/>; empty with <see cref="FrameToken.NeedMore"/>.</param>
     public FrameToken Read(
         ReadOnlySpan<byte> bytes, bool atEnd, out int consumed, out ReadOnlySpan<byte> message)
@@ -58,7 +61,8 @@ public sealed class SyslogFrames(int messageBytesMax, byte? delimiter = null)
             : ReadDelimited(rest, atEnd, ref consumed, out message);
     }
 
-    /// <summary>Empty lines, and what some senders write behind a counted message.</summary>
+    /// <summary>Whether the byte is padding between messages: an empty line, or a byte that some senders add after a
+    /// message with a length prefix.</summary>
     private bool IsBetween(byte one) =>
         delimiter is { } single ? one == single : one is (byte)'\n' or (byte)'\r' or 0 or (byte)' ';
 
@@ -70,7 +74,7 @@ public sealed class SyslogFrames(int messageBytesMax, byte? delimiter = null)
         for (; at < rest.Length && at < LengthDigitsMax && (uint)(rest[at] - '0') <= 9; at++)
             length = length * 10 + (rest[at] - '0');
         if (at == rest.Length && !atEnd) return FrameToken.NeedMore;
-        if (at == rest.Length || rest[at] != ' ' || length == 0) // no length: a line, for what it is worth
+        if (at == rest.Length || rest[at] != ' ' || length == 0) // no length prefix, so fall back to reading a line
             return ReadDelimited(rest, atEnd, ref consumed, out message);
         at++;
         if (length > messageBytesMax)
@@ -95,7 +99,7 @@ public sealed class SyslogFrames(int messageBytesMax, byte? delimiter = null)
         return FrameToken.Message;
     }
 
-    /// <summary>Goes on with a counted message that is too long.</summary>
+    /// <summary>Reads the next piece of a message whose length prefix exceeds the limit.</summary>
     private FrameToken ReadPiece(
         ReadOnlySpan<byte> bytes, bool atEnd, scoped ref int consumed, out ReadOnlySpan<byte> piece)
     {
@@ -135,7 +139,7 @@ public sealed class SyslogFrames(int messageBytesMax, byte? delimiter = null)
         return isFirst ? FrameToken.Message : FrameToken.MoreOfTooLong;
     }
 
-    /// <summary>Without the end of line: rsyslog's templates write one, and count it.</summary>
+    /// <summary>Removes the line ending. rsyslog's templates write one, and include it in the length prefix.</summary>
     private static ReadOnlySpan<byte> TrimEnd(ReadOnlySpan<byte> message) =>
         (message is [.. var line, (byte)'\n'] ? line : message).TrimEnd((byte)'\r');
 

@@ -1,6 +1,7 @@
 namespace Weir.Protocol.Syslog;
 
-/// <summary>What a syslog message says. All spans point into the message; one that it does not say is empty.</summary>
+/// <summary>The fields of a syslog message. All spans point into the original message, and missing fields are
+/// empty.</summary>
 public ref struct SyslogMessage
 {
     /// <summary>Largest priority: facility local7, severity debug.</summary>
@@ -28,19 +29,19 @@ public ref struct SyslogMessage
 
     public ReadOnlySpan<byte> MessageId { get; internal set; }
 
-    /// <summary>Cisco's number of messages sent, without zeros before it.</summary>
+    /// <summary>Cisco's counter of sent messages, without leading zeros.</summary>
     public ReadOnlySpan<byte> MessageCounter { get; internal set; }
 
-    /// <summary>Cisco's number of messages made, without zeros before it.</summary>
+    /// <summary>Cisco's counter of generated messages, without leading zeros.</summary>
     public ReadOnlySpan<byte> Sequence { get; internal set; }
 
     /// <summary>All elements with their brackets; <see cref="StructuredDataReader"/> walks them.</summary>
     public ReadOnlySpan<byte> StructuredData { get; internal set; }
 
-    /// <summary>What the sender wrote, without a byte order mark.</summary>
+    /// <summary>The message text, without a byte order mark.</summary>
     public ReadOnlySpan<byte> Text { get; internal set; }
 
-    /// <summary>A message that says nothing but its text.</summary>
+    /// <summary>Creates a message that has only text and no other fields.</summary>
     public static SyslogMessage OfText(ReadOnlySpan<byte> text)
     {
         SyslogMessage message = default;
@@ -49,7 +50,7 @@ public ref struct SyslogMessage
     }
 
     /// <summary>Reads <c>&lt;n&gt;</c>.</summary>
-    /// <returns>Its length; 0: there is none, or it is above <see cref="PriorityMax"/>.</returns>
+    /// <returns>The length of the priority, or 0 if it is missing or above <see cref="PriorityMax"/>.</returns>
     internal static int ReadPriority(ReadOnlySpan<byte> text, out int priority)
     {
         priority = 0;

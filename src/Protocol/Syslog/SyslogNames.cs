@@ -1,6 +1,6 @@
 namespace Weir.Protocol.Syslog;
 
-/// <summary>What severities and facilities are called in labels.</summary>
+/// <summary>The names of syslog severities and facilities, as used in labels.</summary>
 public static class SyslogNames
 {
     private static readonly byte[][] Severities =
@@ -18,10 +18,10 @@ public static class SyslogNames
     ];
 
     /// <param name="severity">0 to 7.</param>
-    /// <returns>UTF-8.</returns>
+    /// <returns>The name in UTF-8.</returns>
     public static ReadOnlySpan<byte> OfSeverity(int severity) => Severities[severity];
 
     /// <param name="facility">0 to 23.</param>
-    /// <returns>UTF-8.</returns>
+    /// <returns>The name in UTF-8.</returns>
     public static ReadOnlySpan<byte> OfFacility(int facility) => Facilities[facility];
 }

@@ -30,7 +30,8 @@ internal static class SyslogTime
             : TryNearest(now, month, day, ofDay, out timestamp);
     }
 
-    /// <summary>Whether a text begins as a time does, be there such a time or not: <c>Dec 40 25:00</c>.</summary>
+    /// <summary>Whether a text begins with the shape of a timestamp, even an invalid one such as <c>Dec 40
+    /// 25:00</c>.</summary>
     public static bool LooksLikeOne(ReadOnlySpan<byte> text)
     {
         if (text is [_, _, _, _, (byte)'-', _, _, (byte)'-', _, _, (byte)'T', ..])
@@ -45,7 +46,7 @@ internal static class SyslogTime
         var thisYear = UnixNanoseconds.ToTime(now).Year;
         for (var year = thisYear + 1; year >= thisYear - 1; year--)
             if (TryMake(year, month, day, ofDay, out timestamp) && timestamp - now <= HalfYear) return true;
-        // The 29th of February, in none of these years: the last one that had it.
+        // The date is 29 February, and none of these years fits. Use the last leap year.
         for (var year = thisYear - 2; year >= thisYear - 8; year--)
             if (TryMake(year, month, day, ofDay, out timestamp)) return true;
         timestamp = 0;
@@ -71,7 +72,7 @@ internal static class SyslogTime
         return true;
     }
 
-    /// <summary>Digits and the space behind them.</summary>
+    /// <summary>Reads digits and the space after them.</summary>
     private static bool TryReadNumber(scoped ref ReadOnlySpan<byte> rest, int digitsMax, out int number)
     {
         number = 0;

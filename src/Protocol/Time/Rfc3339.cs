@@ -15,12 +15,13 @@ public static class Rfc3339
     private const int EpochDayNumber = 719_162; // DateOnly's number of 1970-01-01
     private const int NoNumber = 10_000;
 
-    /// <summary>By the digits of a fraction: what makes nanoseconds of it.</summary>
+    /// <summary>The factors that convert a fraction to nanoseconds, indexed by its number of digits.</summary>
     private static ReadOnlySpan<int> Scales =>
         [1_000_000_000, 100_000_000, 10_000_000, 1_000_000, 100_000, 10_000, 1_000, 100, 10, 1];
 
     /// <summary>Reads a whole text: date, <c>T</c> (or a space), time, any fraction, <c>Z</c> or an offset.</summary>
-    /// <returns>False when it is anything else, a date that does not exist, or outside 1677 to 2262.</returns>
+    /// <returns>False if the text has another format, or the date does not exist or is outside the years 1677 to
+    /// 2262.</returns>
     public static bool TryParse(ReadOnlySpan<byte> text, out long timestamp) =>
         TryParse(text, out timestamp, out var consumed) && consumed == text.Length;
 
@@ -84,7 +85,7 @@ public static class Rfc3339
         return true;
     }
 
-    /// <summary>Reads on behind <see cref="TryParseMinute"/>.</summary>
+    /// <summary>Parses the seconds, the fraction and the zone, after <see cref="TryParseMinute"/>.</summary>
     internal static bool TryParseRest(ReadOnlySpan<byte> text, long minute, out long timestamp, out int consumed)
     {
         timestamp = 0;
@@ -101,7 +102,8 @@ public static class Rfc3339
         return true;
     }
 
-    /// <returns><see cref="NoNumber"/> or more, above all limits of a time, when one is no digit.</returns>
+    /// <returns>The value of the two digits. If either is not a digit, <see cref="NoNumber"/>, which fails every range
+    /// check.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int TwoDigits(byte tens, byte ones)
     {
@@ -129,7 +131,7 @@ public static class Rfc3339
         timestamp = seconds * UnixNanoseconds.PerSecond + nanos;
         if (Math.Abs(seconds) < long.MaxValue / UnixNanoseconds.PerSecond) return true;
 
-        // Of the first and the last second there is a part.
+        // Only part of the first and of the last second of the range fits into 64 bits.
         if ((Int128)seconds * UnixNanoseconds.PerSecond + nanos == timestamp) return true;
 
         timestamp = 0;

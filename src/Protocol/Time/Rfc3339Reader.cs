@@ -2,8 +2,8 @@ using System.Runtime.Intrinsics;
 
 namespace Weir.Protocol.Time;
 
-/// <summary>Reads the times of one line after the other, as <see cref="Rfc3339"/> does. They mostly share date, hour
-/// and minute, which it then does not read again.</summary>
+/// <summary>Parses the timestamps of consecutive lines, as <see cref="Rfc3339"/> does. It caches the date, hour and
+/// minute, which consecutive lines mostly share.</summary>
 internal struct Rfc3339Reader
 {
     private Vector128<byte> _minuteText; // 2024-01-02T03:04

@@ -1,7 +1,7 @@
 namespace Weir.Protocol.Time;
 
-/// <summary>What the timestamps of entries are: nanoseconds since 1970, UTC.</summary>
-/// <remarks>Clocks tell them in steps of 100.</remarks>
+/// <summary>Converts the timestamps of entries, which are nanoseconds since 1970 in UTC.</summary>
+/// <remarks>.NET's clocks have a resolution of 100 ns.</remarks>
 public static class UnixNanoseconds
 {
     public const long PerSecond = 1_000_000_000;
@@ -10,7 +10,7 @@ public static class UnixNanoseconds
     public static long Of(DateTimeOffset time) =>
         Of(time - DateTimeOffset.UnixEpoch);
 
-    /// <summary>The length of a span, to add to a timestamp.</summary>
+    /// <summary>Converts a duration to nanoseconds, for adding to a timestamp.</summary>
     public static long Of(TimeSpan span) => span.Ticks * TimeSpan.NanosecondsPerTick;
 
     public static DateTimeOffset ToTime(long nanoseconds) =>
