@@ -75,7 +75,7 @@ public sealed record LokiReceiverOptions
     public DebugMetricsOptions? DebugMetrics { get; init; }
 }
 
-/// <summary>What <c>otelcol.receiver.loki</c> exports.</summary>
+/// <summary>Exports of <c>otelcol.receiver.loki</c>.</summary>
 public sealed record LokiReceiverExports
 {
     /// <summary>Receiver for the lines to convert.</summary>
@@ -94,7 +94,7 @@ public sealed record PrometheusReceiverOptions
     public DebugMetricsOptions? DebugMetrics { get; init; }
 }
 
-/// <summary>What <c>otelcol.receiver.prometheus</c> exports.</summary>
+/// <summary>Exports of <c>otelcol.receiver.prometheus</c>.</summary>
 public sealed record PrometheusReceiverExports
 {
     /// <summary>Receiver for the samples to convert.</summary>

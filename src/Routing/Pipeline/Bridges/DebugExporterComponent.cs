@@ -6,15 +6,15 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>How much <c>otelcol.exporter.debug</c> says.</summary>
+/// <summary>The level of detail that <c>otelcol.exporter.debug</c> logs.</summary>
 [AnyCase]
 public enum DebugVerbosity
 {
-    /// <summary>How many records a request has.</summary>
+    /// <summary>Logs only the number of records in a request.</summary>
     Basic,
     Normal,
 
-    /// <summary>Every record.</summary>
+    /// <summary>Logs every record.</summary>
     Detailed,
 }
 
@@ -38,7 +38,7 @@ public sealed record DebugExporterOptions
     [Argument("use_internal_logger")]
     public bool UsesInternalLogger { get; init; } = true;
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect: output always goes to Weir's log.</summary>
     [Argument("output_paths")]
     public IReadOnlyList<string> OutputPaths { get; init; } = [];
 
@@ -46,14 +46,14 @@ public sealed record DebugExporterOptions
     public DebugMetricsOptions? DebugMetrics { get; init; }
 }
 
-/// <summary>Component <c>otelcol.exporter.debug</c>: says in Weir's own log what comes, to see what a pipeline makes of
-/// it.</summary>
+/// <summary>Component <c>otelcol.exporter.debug</c>: writes the telemetry that it receives to Weir's own log, for
+/// debugging a pipeline.</summary>
 public sealed class DebugExporterComponent(IComponentHost host)
     : Component<DebugExporterOptions>(host), ITelemetryReceiver
 {
     private readonly Lock _gate = new();
     private volatile DebugExporterOptions _options = new();
-    private long _secondBegan; // a time stamp of the clock
+    private long _secondBegan; // a timestamp of the monotonic clock
     private long _inSecond; // requests since then
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
@@ -98,7 +98,7 @@ public sealed class DebugExporterComponent(IComponentHost host)
 
         public void Dispose()
         {
-            // Nothing is held.
+            // The inlet has nothing to release.
         }
     }
 }

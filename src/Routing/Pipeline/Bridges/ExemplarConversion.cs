@@ -14,7 +14,8 @@ internal static class ExemplarConversion
 
     private static readonly ExemplarId[] Ids = [new("span_id", Field: 4, Bytes: 8), new("trace_id", 5, 16)];
 
-    /// <summary>The field of a point with its exemplars. A summary has none.</summary>
+    /// <summary>Returns the number of the field that holds a point's exemplars, or null for a summary, which has
+    /// none.</summary>
     public static int? GetField(PointKind kind) => kind switch
     {
         PointKind.Gauge or PointKind.Sum => 5,
@@ -78,10 +79,11 @@ internal static class ExemplarConversion
         return exemplar;
     }
 
-    /// <param name="Field">Of an OTLP exemplar.</param>
+    /// <param name="Field">The number of the field that holds the id in an OTLP exemplar.</param>
     private sealed record ExemplarId(string Label, int Field, int Bytes)
     {
-        /// <summary>A short id gets leading zeros, and a long one is cut off.</summary>
+        /// <summary>Parses a hexadecimal id. A short id is padded with leading zeros, and a long one is
+        /// truncated.</summary>
         /// <returns>Null if the text is not hexadecimal bytes.</returns>
         public byte[]? Parse(string text)
         {

@@ -5,12 +5,12 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Makes an entry of a log record whose attributes may say how: which of them are labels, and what the line is
-/// like.</summary>
-/// <param name="format">Of lines whose record names none.</param>
+/// <summary>Converts a log record to an entry, following its hints: <c>loki.*</c> attributes that choose the labels and
+/// the format of the line.</summary>
+/// <param name="format">The line format for records without a format hint.</param>
 internal sealed class HintedLines(LabelSets sets, string format)
 {
-    /// <summary>What the names of all hints begin with.</summary>
+    /// <summary>The prefix of all hint attributes.</summary>
     public const string Prefix = "loki.";
 
     public const string Level = "level";
@@ -22,7 +22,7 @@ internal sealed class HintedLines(LabelSets sets, string format)
 
     private static readonly string[] Hints = [AttributeHint, ResourceHint, TenantHint, FormatHint];
 
-    /// <param name="now">For a record without a time, nanoseconds since the Unix epoch.</param>
+    /// <param name="now">The time for a record without a timestamp, in nanoseconds since the Unix epoch.</param>
     public void Add(LogBatch batch, ReadRecord log, long now)
     {
         var labels = RecordResource.LabelsOf(log.Resource);
@@ -57,10 +57,12 @@ internal sealed class HintedLines(LabelSets sets, string format)
         }
     }
 
-    /// <summary>The severity becomes a label, unless there is one.</summary>
+    /// <summary>Adds the severity as the attribute <c>level</c>, unless the record has that attribute. Returns false if
+    /// the record has no severity.</summary>
     private bool AddLevel(ReadRecord log)
     {
-        // The exporter ignores the text, as Alloy's does. In a search or a tail, the raw line would lose it.
+        // The exporter ignores the severity text, as Alloy's does. Searches and tails use the raw format, which would
+        // lose that text, so there it is the fallback.
         var level = SeverityLevel.Of(log.SeverityNumber) ?? (format == RecordText.Raw ? log.SeverityText : "");
         if (level.Length == 0) return false;
         log.Attributes.TryAdd(Level, level);
@@ -74,7 +76,8 @@ internal sealed class HintedLines(LabelSets sets, string format)
         _ => [],
     };
 
-    /// <summary>A name may lead into maps: <c>a.b.c</c>.</summary>
+    /// <summary>Finds an attribute by name. A dotted name such as <c>a.b.c</c> may refer to a value in nested
+    /// maps.</summary>
     private static object? Find(Dictionary<string, object?> attributes, string name)
     {
         if (attributes.TryGetValue(name, out var value)) return value;
@@ -88,7 +91,7 @@ internal sealed class HintedLines(LabelSets sets, string format)
     }
 }
 
-/// <summary>A log record with all that it is in, as objects.</summary>
+/// <summary>A log record with its resource and scope, decoded into objects.</summary>
 internal sealed class ReadRecord(OtlpMessage record, OtlpMessage resource, OtlpMessage scope)
 {
     private readonly OtlpMessage _log = record;

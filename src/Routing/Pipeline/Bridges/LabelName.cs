@@ -2,12 +2,13 @@ using System.Text;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Names of attributes as names of labels.</summary>
+/// <summary>Converts attribute names to valid label names.</summary>
 internal static class LabelName
 {
     private const string Prefix = "key";
 
-    /// <summary>Letters, digits and underscores; what begins with a digit or one underscore gets <c>key_</c>.</summary>
+    /// <summary>Replaces all characters but letters and digits with underscores. A name that begins with a digit or a
+    /// single underscore then gets the prefix <c>key_</c>.</summary>
     public static string Of(string attribute)
     {
         var name = new StringBuilder(attribute.Length + Prefix.Length + 1);

@@ -15,8 +15,9 @@ internal static class LogfmtText
         return line.ToString();
     }
 
-    /// <summary>A value with spaces or quotes is quoted.</summary>
-    /// <param name="encoder">Escapes a quoted value. The default is that of collected lines.</param>
+    /// <summary>Appends a key-value pair. The value is quoted if it is empty or has spaces, quotes or other special
+    /// characters.</summary>
+    /// <param name="encoder">Escapes a quoted value. The default is <see cref="LineJsonEncoder"/>.</param>
     public static void Append(StringBuilder line, string key, string value, JavaScriptEncoder? encoder = null)
     {
         if (line.Length > 0) line.Append(' ');
@@ -25,7 +26,8 @@ internal static class LogfmtText
             .Append(isPlain ? value : Quote(value, encoder));
     }
 
-    /// <summary>Readable: only what would end the text is escaped.</summary>
+    /// <summary>Quotes a value. By default, only quotes, backslashes and control characters are escaped, so that the
+    /// text stays readable.</summary>
     public static string Quote(string value, JavaScriptEncoder? encoder = null) =>
         $"\"{(encoder ?? LineJsonEncoder.Instance).Encode(value)}\"";
 }

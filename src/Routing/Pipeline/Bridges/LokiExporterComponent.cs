@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Telemetry;
 namespace Weir.Routing.Pipeline.Bridges;
 
 /// <summary>Component <c>otelcol.exporter.loki</c>.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class LokiExporterComponent(IComponentHost host)
     : Component<LokiExporterOptions>(host), ITelemetryReceiver
 {
@@ -22,7 +22,7 @@ public sealed class LokiExporterComponent(IComponentHost host)
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Converts each batch on the loop of whoever sends.</summary>
+    /// <summary>Converts each batch synchronously, on the sender's loop.</summary>
     private sealed class Inlet(LokiExporterComponent owner) : IInlet<TelemetryBatch>
     {
         private readonly FanOut _next = new(() => owner._receivers);
@@ -40,7 +40,7 @@ public sealed class LokiExporterComponent(IComponentHost host)
             }
 
             var lines = _lines.Convert(batch.Request, UnixNanoseconds.Of(owner.Time.GetUtcNow()));
-            // Where a stage holds a line back, its source resumes before the whole request.
+            // If a stage holds back a line, the source must resume before the whole request.
             if (batch.Checkpoint is { } checkpoint)
                 foreach (ref var entry in lines.Entries) entry.Resume = batch.Resume ?? checkpoint.Position.Offset - 1;
             ((IBatch)batch).HandOver(lines);

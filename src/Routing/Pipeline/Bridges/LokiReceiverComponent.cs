@@ -12,7 +12,7 @@ using Weir.Routing.Pipeline.Telemetry;
 namespace Weir.Routing.Pipeline.Bridges;
 
 /// <summary>Component <c>otelcol.receiver.loki</c>.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class LokiReceiverComponent(IComponentHost host) : Component<LokiReceiverOptions>(host), ILogsReceiver
 {
     private volatile TelemetryOutputOptions _output = new();
@@ -26,7 +26,7 @@ public sealed class LokiReceiverComponent(IComponentHost host) : Component<LokiR
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Converts each batch on the loop of whoever sends.</summary>
+    /// <summary>Converts each batch synchronously, on the sender's loop.</summary>
     private sealed class Inlet(LokiReceiverComponent owner) : ILogsInlet
     {
         private readonly TelemetryFanOut _next = new(() => owner._output);
@@ -47,13 +47,14 @@ public sealed class LokiReceiverComponent(IComponentHost host) : Component<LokiR
     }
 }
 
-/// <summary>Makes log records of lines. What a stream's labels become is kept.</summary>
+/// <summary>Converts lines to OTLP log records. The attributes that are derived from a stream's labels are
+/// cached.</summary>
 internal sealed class LineRecords
 {
     private const int StreamsMax = 10_000;
     private const string FileName = "filename";
 
-    // Of a log record.
+    // Field numbers of an OTLP log record.
     private const int TimeField = 1;
     private const int BodyField = 5;
     private const int AttributesField = 6;
@@ -90,7 +91,7 @@ internal sealed class LineRecords
             _scope.Bytes(2, _record.Written);
         }
 
-        // A resource without attributes, and a scope without a name, hold them all.
+        // All records go into one resource without attributes, and one scope without a name.
         _record.Clear();
         _record.Bytes(2, _scope.Written);
         _part.Clear();
@@ -129,7 +130,7 @@ internal sealed class LineRecords
             attributes.Set("log.file.name", value[(value.LastIndexOf('/') + 1)..]);
         }
 
-        // So that otelcol.exporter.loki makes the same stream of it.
+        // This hint lets otelcol.exporter.loki restore the same stream labels.
         if (names.Count > 0) attributes.Set("loki.attribute.labels", string.Join(',', names));
         var bytes = new byte[record.Settle(out _)];
         record.Write(bytes);

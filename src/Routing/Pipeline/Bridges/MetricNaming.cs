@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Names of metrics of OpenTelemetry as Prometheus has them.</summary>
+/// <summary>Converts the names and units of metrics between OpenTelemetry and Prometheus.</summary>
 internal static class MetricNaming
 {
     private const string Total = "total";
@@ -25,8 +25,8 @@ internal static class MetricNaming
         ["y"] = "year",
     };
 
-    /// <summary>With unit and type at the end.</summary>
-    /// <param name="isCounter">It only grows.</param>
+    /// <summary>Returns the Prometheus name of a metric, with suffixes for its unit and type.</summary>
+    /// <param name="isCounter">Whether the metric is a monotonic sum.</param>
     public static string WithSuffixes(string name, string unit, bool isCounter, bool isGauge)
     {
         var words = WordsOf(name);
@@ -36,7 +36,8 @@ internal static class MetricNaming
         return Begin(string.Join('_', words));
     }
 
-    /// <summary>An underscore in place of each inner run of characters that Prometheus does not accept.</summary>
+    /// <summary>Returns the Prometheus name of a metric without suffixes. Each inner run of invalid characters becomes
+    /// one underscore.</summary>
     public static string Plain(string name) => Begin(string.Join('_', WordsOf(name, keepsUnderscores: true)));
 
     /// <summary>Converts a unit of OpenMetrics: <c>bytes_per_second</c> becomes <c>By/s</c>.</summary>

@@ -20,14 +20,15 @@ internal sealed class NativePoint
     private double _zeroThreshold;
     private long _schema;
 
-    /// <summary>It is the stale marker if the histogram is one.</summary>
+    /// <summary>The sum of the observations. For a stale histogram, this is the stale marker.</summary>
     public double Sum { get; private set; }
 
     public PointKind Kind =>
         _schema == HistogramWriter.CustomBucketsSchema ? PointKind.Histogram : PointKind.ExponentialHistogram;
 
     /// <param name="wire">Begins with field 4 of a <c>TimeSeries</c>.</param>
-    /// <returns>Null if there is none, or its buckets do not fit its bounds or are too far apart.</returns>
+    /// <returns>Null if there is no histogram, or if its buckets do not match its bounds or are too far
+    /// apart.</returns>
     public static NativePoint? Read(ReadOnlySpan<byte> wire)
     {
         var series = new FieldReader(wire);
@@ -42,7 +43,7 @@ internal sealed class NativePoint
         return isValid ? native : null;
     }
 
-    /// <param name="counts">One more than there are bounds.</param>
+    /// <param name="counts">The bucket counts. There is one more count than there are bounds.</param>
     public static void WriteExplicitBuckets(OtlpMessage point, ReadOnlySpan<double> bounds, ReadOnlySpan<ulong> counts)
     {
         point.SetBytes(6, MemoryMarshal.AsBytes(counts).ToArray());

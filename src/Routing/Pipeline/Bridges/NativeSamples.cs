@@ -10,14 +10,14 @@ internal sealed class NativeSamples
 {
     private const int SchemaMin = -4;
     private const int SchemaMax = 8;
-    private const int IndexBits = 31; // merged so often, all are one
+    private const int IndexBits = 31; // after this many merges, all buckets have collapsed
 
-    /// <summary>Alloy and Prometheus write this for a point that has none.</summary>
+    /// <summary>The zero threshold that Alloy and Prometheus use for a point without one.</summary>
     private const double DefaultZeroThreshold = 1e-128;
 
     private readonly HistogramWriter _writer = new();
 
-    /// <returns>Null if its buckets are wider than any of Prometheus.</returns>
+    /// <returns>Null if the point's buckets are wider than Prometheus supports.</returns>
     public byte[]? Convert(OtlpMessage point, bool isStale)
     {
         var scale = Varint.FromZigZag(point.Number(6));
@@ -35,8 +35,9 @@ internal sealed class NativeSamples
 
     private static long GetTime(OtlpMessage point) => (long)point.Number(3) / UnixNanoseconds.PerMillisecond;
 
-    /// <summary>Prometheus numbers a bucket by its upper bound, and OpenTelemetry by its lower bound.</summary>
-    /// <param name="narrower">How often two neighbours become one.</param>
+    /// <summary>Converts OTLP buckets to native ones. Prometheus numbers a bucket by its upper bound, and OpenTelemetry
+    /// by its lower bound.</summary>
+    /// <param name="narrower">How many times neighbouring buckets are merged in pairs.</param>
     private static List<(int Index, long Count)> BucketsOf(OtlpMessage? buckets, int narrower)
     {
         var all = new List<(int Index, long Count)>();

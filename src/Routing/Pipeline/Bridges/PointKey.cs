@@ -4,12 +4,12 @@ using Weir.Protocol.Prometheus;
 namespace Weir.Routing.Pipeline.Bridges;
 
 /// <summary>Identifies an OTLP data point. The keys of all samples of one histogram or summary are equal.</summary>
-/// <param name="Labels">Of any of its samples.</param>
+/// <param name="Labels">The labels of any one of the point's samples.</param>
 /// <param name="Timestamp">Milliseconds since the Unix epoch.</param>
 internal readonly record struct PointKey(SampleFamily Family, PointKind Kind, LabelSet Labels, long Timestamp)
 {
-    /// <summary>The label that tells the buckets or quantiles apart. On other types, both are ordinary labels.
-    /// </summary>
+    /// <summary>The label that distinguishes the point's buckets or quantiles. Null for other kinds of points, on which
+    /// <c>le</c> and <c>quantile</c> are ordinary labels.</summary>
     public string? BoundLabel => Kind switch
     {
         PointKind.Histogram => "le",

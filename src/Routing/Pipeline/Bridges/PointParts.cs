@@ -50,13 +50,14 @@ internal sealed class PointParts
 
     public IReadOnlyList<PointPart> All => _parts;
 
-    /// <summary>Samples that were replaced by another value of the same series.</summary>
+    /// <summary>The number of samples that were replaced by a different value of the same series.</summary>
     public int Duplicates { get; private set; }
 
-    /// <summary>Whether the sample that OTLP requires for this kind of point is there.</summary>
+    /// <summary>Whether the point has the sample that OTLP requires for its kind.</summary>
     public bool IsComplete => FindRequired() is not null;
 
-    /// <summary>Stale markers of buckets or quantiles that ended, while their point goes on.</summary>
+    /// <summary>The stale markers of buckets or quantiles that have ended while the rest of the point
+    /// continues.</summary>
     public IEnumerable<PointPart> EndedBounds =>
         _parts.Where(part => part.Role == SampleRole.Bound && !IsUsed(part) && double.IsFinite(part.Bound));
 
@@ -146,7 +147,8 @@ internal sealed class PointParts
         var below = 0UL;
         foreach (var bucket in GetBounds().Where(bucket => !double.IsPositiveInfinity(bucket.Bound)))
         {
-            // A target that is read while it counts can expose a bucket above the next one.
+            // A target that is scraped while it updates its counts can expose a bucket that is larger than the next
+            // one.
             var cumulative = Math.Clamp((ulong)bucket.Value, below, total);
             bounds.Add(bucket.Bound);
             counts.Add(cumulative - below);

@@ -17,10 +17,10 @@ internal sealed class PointRequest(ScrapeResources resources)
     /// <summary>An <c>ExportMetricsServiceRequest</c>.</summary>
     public OtlpMessage Message { get; } = new();
 
-    /// <summary>The size of the points so far.</summary>
+    /// <summary>The encoded size of the points that were added so far.</summary>
     public int Bytes { get; private set; }
 
-    /// <param name="point">Has its values, and gets its time and attributes here.</param>
+    /// <param name="point">A point whose values are set. This method adds its time and attributes.</param>
     public void Add(PointKey key, OtlpMessage point)
     {
         point.SetFixed64(3, (ulong)(key.Timestamp * UnixNanoseconds.PerMillisecond));

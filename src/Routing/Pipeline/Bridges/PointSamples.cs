@@ -9,8 +9,8 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Makes samples of the data points of one request, as <c>otelcol.exporter.prometheus</c> does.</summary>
-/// <param name="samples">Takes them.</param>
+/// <summary>Converts the data points of one OTLP request to samples, for <c>otelcol.exporter.prometheus</c>.</summary>
+/// <param name="samples">Receives the samples.</param>
 /// <param name="now">Nanoseconds since the Unix epoch: the time of <c>target_info</c>.</param>
 /// <seealso href="docs/reference/components/otelcol.exporter.prometheus.md"/>
 internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions options, SampleBatch samples, long now)
@@ -24,13 +24,13 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
 
     private readonly NativeSamples _native = new();
 
-    /// <summary>Points that have no form in Prometheus.</summary>
+    /// <summary>The number of points that were dropped because Prometheus cannot represent them.</summary>
     public int Dropped { get; private set; }
 
     /// <summary>The name of a metric whose points were dropped for their delta temporality.</summary>
     public string? DeltaMetric { get; private set; }
 
-    /// <summary>The name of a histogram that has no native form.</summary>
+    /// <summary>The name of a histogram that could not be converted to a native histogram.</summary>
     public string? InvalidHistogram { get; private set; }
 
     /// <summary>The metrics that are checked against <see cref="Totals"/>; null for none.</summary>
@@ -64,7 +64,8 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         AddInfo("target_info", labels);
     }
 
-    /// <summary>Without labels, the series says nothing, and the samples of all senders would collide in it.</summary>
+    /// <summary>Adds an info series, unless it has no labels. Such a series would carry no information, and the samples
+    /// of all senders would collide in it.</summary>
     private void AddInfo(string name, Dictionary<string, string> labels)
     {
         if (labels.Count > 0) Add(name, labels, now, 1);
@@ -161,7 +162,7 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         {
             var (bound, own) = buckets[i];
             cumulative += own;
-            if (i + 1 < buckets.Count && buckets[i + 1].First.Equals(bound)) continue; // a bound is one series
+            if (i + 1 < buckets.Count && buckets[i + 1].First.Equals(bound)) continue; // equal bounds form one series
             AddBucket(bound, isStale ? SampleNumber.Stale : cumulative);
         }
 

@@ -8,7 +8,7 @@ using Weir.Routing.Pipeline.Telemetry;
 namespace Weir.Routing.Pipeline.Bridges;
 
 /// <summary>Component <c>otelcol.exporter.prometheus</c>.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class PrometheusExporterComponent(IComponentHost host)
     : Component<PrometheusExporterOptions>(host), ITelemetryReceiver
 {
@@ -27,7 +27,7 @@ public sealed class PrometheusExporterComponent(IComponentHost host)
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Converts each batch on the loop of whoever sends.</summary>
+    /// <summary>Converts each batch synchronously, on the sender's loop.</summary>
     private sealed class Inlet(PrometheusExporterComponent owner) : ITelemetryInlet
     {
         private readonly SamplesFanOut _next = new(() => owner._options.ForwardTo);

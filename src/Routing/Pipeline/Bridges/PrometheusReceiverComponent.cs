@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Telemetry;
 namespace Weir.Routing.Pipeline.Bridges;
 
 /// <summary>Component <c>otelcol.receiver.prometheus</c>.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class PrometheusReceiverComponent(IComponentHost host)
     : Component<PrometheusReceiverOptions>(host), ISamplesReceiver
 {
@@ -41,7 +41,7 @@ public sealed class PrometheusReceiverComponent(IComponentHost host)
         }
     }
 
-    /// <summary>Converts each scrape when its last batch arrives, on the loop of whoever sends.</summary>
+    /// <summary>Converts each scrape when its last batch arrives, on the sender's loop.</summary>
     private sealed class Inlet(PrometheusReceiverComponent owner) : ISamplesInlet
     {
         private readonly TelemetryFanOut _next = new(() => owner._output);
@@ -99,7 +99,8 @@ public sealed class PrometheusReceiverComponent(IComponentHost host)
             }
         }
 
-        /// <summary>Samples that are still held are lost: a stop or a reload has interrupted their scrape.</summary>
+        /// <summary>Ends the current scrape. Samples that are still buffered are counted as lost, because a stop or a
+        /// reload has interrupted the scrape.</summary>
         private void EndScrape()
         {
             if (_scrape?.Held > 0) _losses?.GiveUp(_scrape.Held);

@@ -6,11 +6,11 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Writes the line of a log record without hints straight from the wire: what <see cref="RecordText"/> makes
-/// of its values.</summary>
+/// <summary>Writes the JSON line for a log record without hints directly from its protobuf bytes. This is a fast path
+/// with the same output as <see cref="RecordText"/>.</summary>
 internal sealed class RecordJson : IDisposable
 {
-    /// <summary>They are sorted by comparing each with each.</summary>
+    /// <summary>The fast path is limited to this many attributes, because its sort takes quadratic time.</summary>
     private const int AttributesMax = 64;
 
     private readonly ArrayBufferWriter<byte> _line = new(1024);
@@ -23,15 +23,17 @@ internal sealed class RecordJson : IDisposable
         Encoder = LineJsonEncoder.Instance, SkipValidation = true,
     });
 
-    /// <summary>Of the last record, as the next two.</summary>
+    /// <summary>The line of the last record that was written. <see cref="Time"/> and <see cref="Severity"/> also belong
+    /// to that record.</summary>
     public ReadOnlySpan<byte> Line => _line.WrittenSpan;
 
-    /// <summary>Nanoseconds since the Unix epoch; 0 where it has none.</summary>
+    /// <summary>The time of the record in nanoseconds since the Unix epoch, or 0 if it has none.</summary>
     public long Time { get; private set; }
 
     public long Severity { get; private set; }
 
-    /// <returns>False: its attributes may say how the line is made, or there are very many.</returns>
+    /// <returns>False if the record needs the slow path, because it has hint or level attributes, or too many
+    /// attributes.</returns>
     public bool TryWrite(ReadOnlySpan<byte> record, ReadOnlySpan<byte> scope, RecordResource resource)
     {
         var log = default(LogFields);
@@ -89,7 +91,7 @@ internal sealed class RecordJson : IDisposable
         return true;
     }
 
-    /// <summary>Puts an attribute in its place; of two with the same name the last counts.</summary>
+    /// <summary>Remembers the position of an attribute. Returns false if the record needs the slow path.</summary>
     private bool TryAdd(ReadOnlySpan<byte> attribute, int start)
     {
         var pair = default(Pair);
@@ -157,7 +159,7 @@ internal sealed class RecordJson : IDisposable
         _writer.WriteString(name, text[..length]);
     }
 
-    /// <summary>No value, or an empty text.</summary>
+    /// <summary>Whether an encoded value is missing or an empty string.</summary>
     private static bool IsNothing(ReadOnlySpan<byte> value)
     {
         var fields = new FieldReader(value);
@@ -176,7 +178,7 @@ internal sealed class RecordJson : IDisposable
         public ReadOnlySpan<byte> SpanId;
     }
 
-    /// <summary>Bytes of the record.</summary>
+    /// <summary>A range of bytes within the record.</summary>
     private readonly record struct Part(int Start, int Length)
     {
         public ReadOnlySpan<byte> In(ReadOnlySpan<byte> record) => record.Slice(Start, Length);

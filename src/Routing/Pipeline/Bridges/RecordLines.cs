@@ -4,10 +4,10 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Makes entries of log records, as <c>otelcol.exporter.loki</c> does: labels by hints, the rest into the
-/// line.</summary>
-/// <remarks>Of records without hints, which are most, nothing is allocated but the line. One owner.</remarks>
-/// <param name="format">Of lines whose record names none.</param>
+/// <summary>Converts OTLP log records to entries, for <c>otelcol.exporter.loki</c>. Hint attributes select the labels,
+/// and everything else goes into the line.</summary>
+/// <remarks>Most records have no hints, and for those only the line is allocated. Not thread-safe.</remarks>
+/// <param name="format">The line format for records without a format hint.</param>
 /// <seealso href="docs/reference/opentelemetry.md"/>
 internal sealed class RecordLines(LabelSets sets, string format = RecordText.Json) : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class RecordLines(LabelSets sets, string format = RecordText.Jso
     private readonly RecordJson _json = new();
     private RecordResource? _resource; // of the last record
 
-    /// <param name="request">One that <see cref="ExportRequest.TryInspect"/> has checked.</param>
+    /// <param name="request">A request that <see cref="ExportRequest.TryInspect"/> has validated.</param>
     /// <param name="now">For records without a time, nanoseconds since the Unix epoch.</param>
     public LogBatch Convert(ReadOnlySpan<byte> request, long now)
     {
@@ -43,7 +43,7 @@ internal sealed class RecordLines(LabelSets sets, string format = RecordText.Jso
         }
     }
 
-    /// <returns>The resource or scope that records belong to; empty where none is given.</returns>
+    /// <returns>The encoded resource or scope of a group of records. Empty if the group has none.</returns>
     private static ReadOnlySpan<byte> OwnerOf(ReadOnlySpan<byte> records)
     {
         ReadOnlySpan<byte> owner = default;

@@ -5,7 +5,7 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>What the lines of a resource have in common: computed once.</summary>
+/// <summary>Caches the labels and the JSON that all lines of one resource share.</summary>
 internal sealed class RecordResource
 {
     private readonly byte[] _wire;
@@ -25,10 +25,10 @@ internal sealed class RecordResource
 
     public OtlpMessage Message { get; }
 
-    /// <summary>Its attributes may say how lines are made.</summary>
+    /// <summary>Whether the resource has <c>loki.*</c> hint attributes, which affect how lines are built.</summary>
     public bool HasHints { get; }
 
-    /// <summary>Its attributes, in their order; empty where there are none.</summary>
+    /// <summary>The resource's attributes as a JSON object, sorted by name. Empty if it has no attributes.</summary>
     public byte[] Json { get; }
 
     public static Dictionary<string, string> LabelsOf(Dictionary<string, object?> attributes)
@@ -40,7 +40,7 @@ internal sealed class RecordResource
 
     public bool IsOf(ReadOnlySpan<byte> wire) => wire.SequenceEqual(_wire);
 
-    /// <summary>The labels of its records with a severity.</summary>
+    /// <summary>Returns the labels for the resource's records with this severity.</summary>
     public LabelSet LabelsOf(long severity)
     {
         var level = SeverityLevel.Of(severity);

@@ -6,14 +6,14 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>The line that a log record becomes.</summary>
+/// <summary>Formats a log record as a line.</summary>
 internal static class RecordText
 {
     public const string Json = "json";
     public const string Raw = "raw";
 
-    /// <param name="format"><c>json</c>, <c>logfmt</c> or <c>raw</c>; anything else counts as the first: no line is
-    /// lost for it.</param>
+    /// <param name="format"><c>json</c>, <c>logfmt</c> or <c>raw</c>. Any other value counts as <c>json</c>, so that a
+    /// wrong hint loses no line.</param>
     public static string Write(ReadRecord log, string format) => format switch
     {
         Raw => OttlText.Of(log.Body),
@@ -68,7 +68,7 @@ internal static class RecordText
         return pairs.Count > 0 && pairs.TrueForAll(pair => pair.Value.Length > 0);
     }
 
-    /// <summary>Maps within maps are joined by underscores.</summary>
+    /// <summary>Appends the pairs of a map. The keys of nested maps are joined with underscores.</summary>
     private static void Append(StringBuilder line, string prefix, Dictionary<string, object?> map)
     {
         foreach (var (key, value) in map)

@@ -2,10 +2,10 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>What Prometheus calls a resource of OpenTelemetry: the labels <c>job</c> and <c>instance</c>.</summary>
+/// <summary>Derives the Prometheus labels <c>job</c> and <c>instance</c> from an OpenTelemetry resource.</summary>
 internal static class ResourceTarget
 {
-    /// <returns>Without a label whose attribute the resource lacks.</returns>
+    /// <returns>The labels. A label is left out if the resource lacks its attribute.</returns>
     public static Dictionary<string, string> LabelsOf(Dictionary<string, object?> attributes)
     {
         var labels = new Dictionary<string, string>(StringComparer.Ordinal);

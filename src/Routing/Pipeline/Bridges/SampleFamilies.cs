@@ -8,7 +8,8 @@ namespace Weir.Routing.Pipeline.Bridges;
 internal sealed record SampleFamily(
     string Name, MetricType Type = MetricType.Unknown, string Help = "", string Unit = "");
 
-/// <summary>The metadata of one source: of the current scrape, and of the last one that had any.</summary>
+/// <summary>The metric metadata of one source, from the current scrape and from the last earlier scrape that had
+/// any.</summary>
 internal sealed class SampleFamilies
 {
     private const string Total = "_total";
@@ -25,7 +26,7 @@ internal sealed class SampleFamilies
     private Dictionary<string, SampleFamily> _current = [];
     private Dictionary<string, SampleFamily> _previous = [];
 
-    /// <param name="metadata">Fields 3 of a <c>WriteRequest</c>.</param>
+    /// <param name="metadata">Encoded <c>MetricMetadata</c> messages, as field 3 of a <c>WriteRequest</c>.</param>
     public void Add(ReadOnlySpan<byte> metadata)
     {
         var entries = new FieldReader(metadata);
@@ -44,7 +45,8 @@ internal sealed class SampleFamilies
     }
 
     /// <summary>Finds the metric that a sample belongs to, under its name in OTLP.</summary>
-    /// <param name="isStale">A stale marker ends a series of an earlier scrape, which has its metadata.</param>
+    /// <param name="isStale">Whether the sample is a stale marker. Such a marker ends a series of an earlier scrape, so
+    /// that scrape's metadata is tried first.</param>
     public (SampleFamily Family, SampleRole Role) Find(string name, bool isStale)
     {
         if (Reports.TryGetValue(name, out var report)) return (report, SampleRole.Value);

@@ -29,13 +29,15 @@ internal sealed class SampleMetrics(SampleFamilies families, ScrapeOrigin? origi
     private readonly ScrapeResources _resources = new(origin);
     private readonly Dictionary<PointKey, List<PointPart>> _points = [];
 
-    /// <summary>Remote write sends exemplars apart from their samples.</summary>
+    /// <summary>Exemplars that wait for their points, by series. Remote write sends exemplars separately from their
+    /// samples.</summary>
     private readonly Dictionary<LabelSet, List<byte[]>> _exemplars = [];
 
-    /// <summary>Samples that are in no request yet.</summary>
+    /// <summary>The number of collected samples that are not in a request yet.</summary>
     public int Held { get; private set; }
 
-    /// <summary>Complete after the last request, with the name of one metric for each reason.</summary>
+    /// <summary>The number of dropped samples for each reason, with one metric name as an example. It is complete after
+    /// the last request was created.</summary>
     public Dictionary<SampleDrop, (int Samples, string Metric)> Drops { get; } = [];
 
     public void Add(SampleBatch batch)

@@ -37,7 +37,7 @@ internal sealed class ScrapeResources(ScrapeOrigin? origin)
         return job.Length > 0 && instance.Length > 0 ? new ResourceKey(job, instance) : null;
     }
 
-    /// <param name="series">Must have a resource.</param>
+    /// <param name="series">A series for which <see cref="FindResource"/> does not return null.</param>
     public ScopeKey GetScope(LabelSet series) => new(
         FindResource(series)!.Value, Get(series, ScopeName), Get(series, ScopeVersion), Get(series, ScopeSchemaUrl));
 
@@ -87,8 +87,8 @@ internal sealed class ScrapeResources(ScrapeOrigin? origin)
         where TKey : notnull =>
         (CollectionsMarshal.GetValueRefOrAddDefault(infos, key, out _) ??= []).Add(sample);
 
-    /// <summary>Stale markers count only if the series has no successor, so that the last points of a target have the
-    /// same resource as its earlier ones.</summary>
+    /// <summary>Copies the labels of info series to the attributes. Stale markers count only if the series has no
+    /// successor, so that the last points of a target have the same resource as its earlier ones.</summary>
     private static void AddInfos(OtlpAttributes attributes, List<Sample>? infos, Predicate<string> isAttribute)
     {
         if (infos is null) return;

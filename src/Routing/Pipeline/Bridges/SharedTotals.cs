@@ -8,15 +8,17 @@ namespace Weir.Routing.Pipeline.Bridges;
 /// </summary>
 internal sealed class SharedTotals
 {
-    /// <summary>A series replaces another one in its slot. A sample of the series is enough for a note.</summary>
+    /// <summary>The size of the table. A series replaces any other in its slot, because checking a sample of the series
+    /// is enough to raise a note.</summary>
     private const int Slots = 4096;
 
     private const int AttributesMax = 64;
 
     private Total?[]? _totals;
 
-    /// <param name="series">A hash of its name and labels.</param>
-    /// <returns>Null unless this value hides that another resource has taken over the series.</returns>
+    /// <param name="series">A hash of the series' name and labels.</param>
+    /// <returns>A fault if another resource has taken over the series without its value falling, so that Prometheus
+    /// misses the reset. Otherwise null.</returns>
     public Fault? Observe(int series, double value, Dictionary<string, object?> resource)
     {
         var attributes = resource.Take(AttributesMax);

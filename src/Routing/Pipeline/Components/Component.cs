@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>What the graph gives a component.</summary>
+/// <summary>The services that the graph provides to a component.</summary>
 public interface IComponentHost
 {
     /// <summary>The component's id, <c>loki.write.default</c>.</summary>
@@ -16,25 +16,28 @@ public interface IComponentHost
 
     NodeEvents Events { get; }
 
-    /// <summary>The component in the tree of actors. It is the parent of everything that the component runs.</summary>
+    /// <summary>The component's node in the actor tree. It is the parent of everything that the component
+    /// runs.</summary>
     Supervisor Supervisor { get; }
 
     /// <summary>The node's table of label sets.</summary>
     LabelSets Labels { get; }
 
-    /// <summary>The graph's listening sockets. A host without a graph hands none over.</summary>
+    /// <summary>The graph's listening sockets. A host without a graph returns a new table, so no socket is handed over
+    /// between listeners.</summary>
     internal PortTable Ports => new();
 
     /// <summary>Publishes new exports. Components that use them are evaluated again. Equal exports change
     /// nothing.</summary>
     void Export(object exports);
 
-    /// <summary>Publishes new exports that say which components there are, and waits until these run. Must not be
-    /// called from <see cref="IComponent.ApplyAsync"/>: the graph is busy then.</summary>
-    /// <returns>Errors, one an element; when there is any, the former exports and components stay.</returns>
+    /// <summary>Publishes new exports that determine which components exist, such as a module's source, and waits until
+    /// those components run. Must not be called from <see cref="IComponent.ApplyAsync"/>, because the graph is busy
+    /// then.</summary>
+    /// <returns>The error messages. If there are any, the previous exports and components stay in use.</returns>
     Task<IReadOnlyList<string>> ReshapeAsync(object exports, CancellationToken cancel)
     {
-        Export(exports); // a host without a graph has nothing to refuse
+        Export(exports); // without a graph, nothing can reject the exports
         return Task.FromResult<IReadOnlyList<string>>([]);
     }
 
@@ -48,14 +51,14 @@ public interface IComponentHost
     /// <returns>Null if the host has no graph.</returns>
     internal IReadOnlyList<ConfiguredComponent>? ListConfigured() => null;
 
-    /// <summary>The ids of the discoveries that the arguments depend on, directly or not, and whose first listing is
-    /// still to come. For <see cref="IComponent.ApplyAsync"/>.</summary>
+    /// <summary>The ids of the discoveries that the arguments depend on, directly or indirectly, and that have not
+    /// listed their targets yet. Meant to be read in <see cref="IComponent.ApplyAsync"/>.</summary>
     internal IReadOnlyList<string> UnlistedDiscoveries => [];
 
-    /// <summary>An <see cref="IDiscovery"/> has exported a complete list.</summary>
+    /// <summary>Reports that this <see cref="IDiscovery"/> has exported a complete list of targets.</summary>
     internal void NoteListed()
     {
-        // Without a graph, nothing waits for it.
+        // Without a graph, no component waits for the list.
     }
 
     /// <summary>Reports the state of the component as text, and clears its faults. Weir's own components use it only
@@ -63,7 +66,8 @@ public interface IComponentHost
     void Report(HealthState state, string message);
 
     /// <summary>Replaces the component's faults.</summary>
-    /// <param name="activity">Its message if no fault affects its state, such as <c>3 files</c>.</param>
+    /// <param name="activity">The status message to show if no fault affects the component's state, such as <c>3
+    /// files</c>.</param>
     internal void Report(IReadOnlyList<Fault> faults, string activity = "")
     {
         var health = Health.Create(faults, activity, Time.GetUtcNow());
@@ -71,7 +75,8 @@ public interface IComponentHost
     }
 }
 
-/// <summary>The arguments have the right types but cannot work. The component keeps its old ones.</summary>
+/// <summary>Thrown if a component's arguments have the right types but cannot be applied. The component keeps its
+/// previous arguments.</summary>
 public sealed class ComponentException(string message) : Exception(message)
 {
     internal ComponentException(Fault fault)
@@ -86,21 +91,22 @@ public interface IComponent : IAsyncDisposable
 {
     /// <summary>Applies arguments: once before <see cref="RunAsync"/>, then at each change. Calls never
     /// overlap.</summary>
-    /// <exception cref="ComponentException">They cannot work; nothing changed.</exception>
+    /// <exception cref="ComponentException">The arguments cannot be applied. Nothing was changed.</exception>
     ValueTask ApplyAsync(object options, CancellationToken cancel);
 
-    /// <summary>A new configuration was loaded and still has this component. Changed arguments were applied before.
-    /// The component may try again what it had given up.</summary>
+    /// <summary>Called after a new configuration that still has this component was loaded, and any changed arguments
+    /// were applied. The component may retry work that it had given up on.</summary>
     void Reloaded()
     {
-        // Most components give nothing up.
+        // Most components have nothing to retry.
     }
 
     /// <summary>Runs until it is cancelled. After a fault the graph restarts it, counts the fault and shows it as
     /// unhealthy.</summary>
     Task RunAsync(CancellationToken cancel);
 
-    /// <summary>What the admin endpoint shows: targets, positions, endpoints. Never a secret.</summary>
+    /// <summary>The details that the admin endpoint shows, such as targets, positions and endpoints. They must not
+    /// include secrets.</summary>
     object? Status { get; }
 }
 
@@ -126,7 +132,7 @@ public abstract class Component<TOptions>(IComponentHost host) : IComponent
 
     public virtual void Reloaded()
     {
-        // Most components give nothing up.
+        // Most components have nothing to retry.
     }
 
     public virtual Task RunAsync(CancellationToken cancel) => Task.Delay(Timeout.Infinite, cancel);

@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>Combines the evidence about one component: its own reports, its crashes, its rejected arguments and its
-/// progress. Logs each change. Any thread.</summary>
+/// <summary>Combines the evidence about one component's health: its own reports, its crashes, its rejected arguments
+/// and its progress. Logs each change. Thread-safe.</summary>
 internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents events)
 {
     private readonly Lock _gate = new();
@@ -37,7 +37,8 @@ internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents e
         }
     }
 
-    /// <summary>A component's own reports do not clear a crash: in a crash loop, each run starts healthy.</summary>
+    /// <summary>Sets or clears the fault for a crash. A component's own reports do not clear it, because in a crash
+    /// loop each run starts healthy.</summary>
     public void SetCrashed(bool hasCrashed)
     {
         lock (_gate)

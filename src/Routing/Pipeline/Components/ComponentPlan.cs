@@ -3,28 +3,30 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>A component as the configuration wants it.</summary>
-/// <param name="Id">Its id, <c>loki.write.default</c>.</param>
-/// <param name="Name">Its block's name, <c>loki.write</c>.</param>
+/// <summary>A component as the configuration defines it, before it is created.</summary>
+/// <param name="Id">The id, such as <c>loki.write.default</c>.</param>
+/// <param name="Name">The name of the block, such as <c>loki.write</c>.</param>
 /// <param name="References">Ids of the components whose exports its arguments read.</param>
-/// <param name="Evaluate">Its options from the exports as they are now; given ids of <see cref="References"/>
-/// only.</param>
-/// <param name="IsModule">Its exports are a part of the configuration: with other arguments it is another
-/// component.</param>
+/// <param name="Evaluate">Evaluates the component's options. Its argument returns the current exports of a component,
+/// and is only called with ids from <see cref="References"/>.</param>
+/// <param name="IsModule">Whether the component's exports are part of the configuration. If its arguments change, such
+/// a component is replaced instead of updated.</param>
 public sealed record ComponentPlan(
     string Id, string Name, IReadOnlyList<string> References, Func<Func<string, object?>, PlanResult> Evaluate,
     bool IsModule = false)
 {
-    /// <summary>Evaluates its options while nothing runs, with references left unknown; null after an error.</summary>
+    /// <summary>Evaluates the options without running any component, with references left unknown. Returns null after
+    /// an error.</summary>
     internal Func<object?> Preview { get; init; } = () => null;
 }
 
-/// <summary>A configuration as far as it can be known from what runs.</summary>
-/// <param name="Components">What runs, in evaluation order.</param>
-/// <param name="ShapedBy">The components whose exports decide which components there are: when they change, the
-/// configuration is planned again.</param>
-/// <param name="Awaited">What is left out because it depends on exports that do not exist; one an element.</param>
-/// <param name="Errors">Rendered diagnostics, one an element; when there is any, nothing else counts.</param>
+/// <summary>The components of a configuration, as far as the current exports determine them.</summary>
+/// <param name="Components">The components to run, in evaluation order.</param>
+/// <param name="ShapedBy">The ids of the components whose exports determine which components exist. When those exports
+/// change, the configuration is planned again.</param>
+/// <param name="Awaited">One message for each part that is left out because it depends on exports that do not exist
+/// yet.</param>
+/// <param name="Errors">The rendered diagnostics. If there are any, the other properties must be ignored.</param>
 public sealed record GraphPlan(
     IReadOnlyList<ComponentPlan> Components, IReadOnlyCollection<string> ShapedBy, IReadOnlyList<string> Awaited,
     IReadOnlyList<string> Errors)
@@ -32,15 +34,16 @@ public sealed record GraphPlan(
     /// <summary>The diagnostics behind <see cref="Errors"/>.</summary>
     internal IReadOnlyList<Diagnostic> Findings { get; init; } = [];
 
-    /// <summary>A configuration that depends on nothing.</summary>
+    /// <summary>Creates a plan whose set of components does not depend on any exports.</summary>
     public static GraphPlan Of(IReadOnlyList<ComponentPlan> components) => new(components, [], [], []);
 }
 
-/// <summary>Plans a configuration, given the exports of components by id; null for what has none yet.</summary>
+/// <summary>Plans a configuration. <paramref name="exportsOf"/> returns the exports of a component by its id, or null
+/// if it has none yet.</summary>
 public delegate GraphPlan PlanGraph(Func<string, object?> exportsOf);
 
 /// <param name="Options">The typed options; null when there are errors.</param>
-/// <param name="Errors">Rendered diagnostics, one an element.</param>
+/// <param name="Errors">The rendered diagnostics, one per element.</param>
 public sealed record PlanResult(object? Options, IReadOnlyList<string> Errors)
 {
     /// <summary>The diagnostics behind <see cref="Errors"/>.</summary>
@@ -48,7 +51,7 @@ public sealed record PlanResult(object? Options, IReadOnlyList<string> Errors)
 }
 
 /// <summary>A component of the configuration in force.</summary>
-/// <param name="Component">Null while it waits for the exports of another.</param>
+/// <param name="Component">Null while the component waits for the exports of another component.</param>
 internal sealed record ConfiguredComponent(string Id, IComponent? Component, object? Options);
 
 /// <summary>A component as the admin endpoint shows it.</summary>
@@ -57,10 +60,10 @@ public sealed record ComponentState(
     string Id, string Name, Health Health, IReadOnlyList<string> References, object? Options, object? Exports,
     object? Status)
 {
-    /// <summary>What runs, for who steers it; null where nothing does.</summary>
+    /// <summary>The running component, for callers that control it. Null if none is running.</summary>
     public IComponent? Component { get; init; }
 
-    /// <summary>Null unless it is a source whose progress has been reviewed.</summary>
+    /// <summary>Null unless the component is a source whose progress has been reviewed.</summary>
     internal ProgressReview? Progress { get; init; }
 
     /// <summary>Shows a fault of the node itself beside its components.</summary>

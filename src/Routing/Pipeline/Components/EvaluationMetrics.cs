@@ -2,7 +2,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>How long components take to take over their arguments. Names and buckets are Alloy's.</summary>
+/// <summary>Measures how long components take to apply their arguments. The metrics' names and buckets are
+/// Alloy's.</summary>
 internal sealed class EvaluationMetrics(MetricRegistry metrics, TimeProvider time)
 {
     private static readonly TimeSpan SlowFrom = TimeSpan.FromMinutes(1);
@@ -18,7 +19,7 @@ internal sealed class EvaluationMetrics(MetricRegistry metrics, TimeProvider tim
         "Seconds spent in evaluations that took a minute or longer.", "controller_path", "controller_id",
         "component_id");
 
-    /// <param name="started">Timestamp of the clock.</param>
+    /// <param name="started">When the evaluation began, from <see cref="TimeProvider.GetTimestamp"/>.</param>
     public void Evaluated(string component, long started)
     {
         var took = time.GetElapsedTime(started);
@@ -26,7 +27,7 @@ internal sealed class EvaluationMetrics(MetricRegistry metrics, TimeProvider tim
         if (took >= SlowFrom) _slow.With("/", "", component).Add(took.TotalSeconds);
     }
 
-    /// <param name="exported">Timestamp of the clock.</param>
+    /// <param name="exported">When the exports changed, from <see cref="TimeProvider.GetTimestamp"/>.</param>
     public void Waited(long exported) => _waits.Observe(time.GetElapsedTime(exported).TotalSeconds);
 
     private static Metric Histogram(MetricRegistry metrics, string name, string help) =>

@@ -3,7 +3,8 @@ using Weir.Protocol.Batches;
 namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>Sends each batch to all receivers of a <c>forward_to</c>.</summary>
-/// <param name="receivers">Read for each batch. When the list is another object, inlets are opened and closed.</param>
+/// <param name="receivers">Called for each batch. If it returns a different list object, inlets are opened and closed
+/// to match.</param>
 public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : IInlet<TBatch>
     where TBatch : IBatch<TBatch>
 {
@@ -55,7 +56,8 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         foreach (var inlet in _inlets) await inlet.ReleaseAsync(ending, cancel);
     }
 
-    /// <summary>At a stop, lets go of what stages still hold, so that a normal restart repeats nothing.</summary>
+    /// <summary>Flushes the lines that stages still hold when the source stops, so that a normal restart duplicates
+    /// nothing.</summary>
     public async ValueTask EndAsync(TimeProvider time)
     {
         using var timeout = new CancellationTokenSource(EndTimeout, time);
@@ -116,7 +118,7 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
 {
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
 
-    private volatile bool _hasRest; // of a batch that is sent in parts
+    private volatile bool _hasRest; // part of a split batch is still unsent
     private PartGrowth _growth;
 
     public override bool HoldsLines => _hasRest || base.HoldsLines;
@@ -157,8 +159,8 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
         }
     }
 
-    /// <summary>Gives up a batch that cannot be delivered: its content will be read again, so its checkpoint must never
-    /// complete; or they are lost, and counted.</summary>
+    /// <summary>Discards a batch that cannot be delivered. If the source can read the data again, the checkpoint is
+    /// abandoned so that it never completes. Otherwise the data is counted as lost.</summary>
     public static void Abandon(IBatch batch)
     {
         batch.Losses?.GiveUp(batch.Count);
@@ -173,8 +175,8 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
             sampler.Offer(Source.Id, batch, base.HoldsLines);
     }
 
-    /// <summary>Each part has a checkpoint of its own, held back to the rest. So it is committed and delivered while
-    /// the rest waits, and a stop repeats none of its lines.</summary>
+    /// <summary>Sends a batch in parts. Each part has its own checkpoint, whose position stays before the unsent rest.
+    /// So a part is committed and delivered while the rest waits, and a stop duplicates none of its lines.</summary>
     private async ValueTask SendPartsAsync(LogBatch rest, CancellationToken cancel)
     {
         _hasRest = true;

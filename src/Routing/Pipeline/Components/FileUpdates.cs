@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>Keeps the files of one component up to date. Without files, its loop sleeps. Thread-safe.</summary>
+/// <summary>Polls the files that one component has loaded, and reloads them when they change. Without files, its loop
+/// sleeps. Thread-safe.</summary>
 /// <param name="report">Gets the faults of the files after each change.</param>
 internal sealed class FileUpdates<T>(TimeProvider time, Action<IReadOnlyList<Fault>> report)
     where T : class

@@ -9,18 +9,18 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>Makes a component for its block's name.</summary>
+/// <summary>Creates a component, given the name of its block.</summary>
 public delegate IComponent MakeComponent(string name, IComponentHost host);
 
 /// <summary>Runs the components of a configuration: starts, changes, replaces and stops them.</summary>
-/// <remarks>Loading changes everything or nothing: all components are evaluated, and new ones accept their arguments,
-/// before a running one is changed.</remarks>
+/// <remarks>Loading is all or nothing: all components are evaluated, and new ones accept their arguments, before any
+/// running component is changed.</remarks>
 public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents events, TimeProvider time)
     : IAsyncDisposable
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
 
-    // A component exports as often as it likes: what waits is a set of ids, and one wake-up serves all.
+    // A component may export at any rate. The reader collects all pending ids into a set, and handles them in one pass.
     private readonly Channel<(string Id, long At)> _exported =
         Channel.CreateUnbounded<(string, long)>(new UnboundedChannelOptions { SingleReader = true });
 
@@ -36,21 +36,21 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     /// <summary>The parent of all components. The graph's own loop runs as this actor.</summary>
     public Supervisor Supervisor { get; } = new("graph", "graph", events, time);
 
-    /// <summary>In order of evaluation: a component comes after those that it refers to. Those that wait for
-    /// the first exports of another are last.</summary>
+    /// <summary>The components in evaluation order, so each comes after the components that it refers to. Components
+    /// that wait for the first exports of another come last.</summary>
     public IReadOnlyList<ComponentState> Components => [.. _nodes.Select(node => node.State), .. _delayed];
 
     /// <summary>Set after each change of the configuration.</summary>
     internal Signal Loaded { get; } = new();
 
-    /// <summary>Takes over a configuration.</summary>
+    /// <summary>Loads a configuration, replacing the current one.</summary>
     /// <param name="plans">In evaluation order.</param>
-    /// <returns>Errors, one an element; when there is any, the graph is as it was.</returns>
+    /// <returns>The error messages. If there are any, the graph is unchanged.</returns>
     public Task<IReadOnlyList<string>> LoadAsync(IReadOnlyList<ComponentPlan> plans, CancellationToken cancel) =>
         LoadAsync(_ => GraphPlan.Of(plans), cancel);
 
-    /// <summary>Takes over a configuration that may depend on what runs.</summary>
-    /// <returns>Errors, one an element; when there is any, the graph is as it was.</returns>
+    /// <summary>Loads a configuration whose set of components may depend on the exports of other components.</summary>
+    /// <returns>The error messages. If there are any, the graph is unchanged.</returns>
     public async Task<IReadOnlyList<string>> LoadAsync(PlanGraph plan, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
@@ -67,7 +67,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     }
 
     /// <summary>Creates the components of a configuration and removes them again. None of them runs.</summary>
-    /// <returns>The errors with which <see cref="LoadAsync(PlanGraph, CancellationToken)"/> would refuse it.</returns>
+    /// <returns>The errors with which <see cref="LoadAsync(PlanGraph, CancellationToken)"/> would reject it.</returns>
     public async Task<IReadOnlyList<string>> TryOutAsync(PlanGraph plan, CancellationToken cancel) =>
         LoadError.Render(await FindErrorsAsync(plan, cancel));
 
@@ -155,7 +155,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         return ids;
     }
 
-    /// <summary>Tries exports of a component that say which components there are.</summary>
+    /// <summary>Applies new exports that determine which components exist. If the resulting configuration has errors,
+    /// the previous exports are restored.</summary>
     private async Task<IReadOnlyList<string>> ReshapeAsync(GraphNode node, object exports, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
@@ -174,8 +175,9 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
     }
 
-    /// <summary>Plans the configuration again: other components than before may be in it now.</summary>
-    /// <returns>False: it has a mistake now; those who brought it say so, and all stays as it was.</returns>
+    /// <summary>Plans the configuration again, because changed exports may have added or removed components.</summary>
+    /// <returns>False if the new plan has errors. The components whose exports changed then report them, and the graph
+    /// stays unchanged.</returns>
     private async Task<bool> TryReshapeAsync(HashSet<string> changed, CancellationToken cancel)
     {
         var errors = LoadError.Render(await ReplaceAsync(_plan, cancel));
@@ -199,7 +201,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         using var typeChanges = events.Metrics.AllowTypeChanges();
         try
         {
-            // What is made in one round may be what the next one needs to know: the files of a module.
+            // Planning takes several rounds, because a component that one round creates may export the files of a
+            // module, which the next round needs.
             GraphPlan plan;
             do
             {
@@ -224,7 +227,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
         finally
         {
-            // Refused, cancelled or faulted: what was made for it has never run.
+            // The load was rejected, cancelled or failed. The components that were created for it have never run.
             if (!isComplete)
                 foreach (var node in change.Made) await node.DisposeAsync();
         }
@@ -233,7 +236,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     private async Task PrepareAsync(ComponentPlan plan, Change change, CancellationToken cancel)
     {
         if (TryDelay(plan, change)) return;
-        // What refers to a component that cannot be made has no mistake of its own.
+        // A component that refers to one that could not be created is skipped, without an error of its own.
         var isOrphan = plan.References.Any(id => change.Next.TryGetValue(id, out var other) && other is null);
         change.Unlisted[plan.Id] = GraphNode.FindUnlisted(plan, change.Next.GetValueOrDefault);
         var result = isOrphan ? null : plan.Evaluate(id => change.Next.GetValueOrDefault(id)?.Exports);
@@ -270,13 +273,14 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             return false;
         change.Next.Add(plan.Id, null);
         change.Delayed.Add(plan.Id, late);
-        // What runs is not stopped for it. A block without a label, such as http, may hold the node's own password.
+        // A running component is not stopped just to wait, so this is an error. The same goes for a block without a
+        // label, such as http, which may hold the node's own password.
         if (_byId.ContainsKey(plan.Id) || plan.Id == plan.Name)
             change.Errors.Add(new($"depends on {late.Id}: {late.State.Health.Message}", plan.Id));
         return true;
     }
 
-    /// <summary>After this point the new configuration is used. Nothing cancels it.</summary>
+    /// <summary>Switches to the new configuration. This step cannot be cancelled.</summary>
     private async Task SwitchAsync(Change change, GraphPlan plan)
     {
         var next = new List<GraphNode>(plan.Components.Count);
@@ -319,11 +323,11 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             if (!_byId.ContainsKey(node.Id)) events.ComponentRemoved(node.Id);
         }
 
-        // Planned in one round, and not in the last.
+        // These components were planned in an earlier round, but not in the last one.
         foreach (var node in change.Made.Except(next)) await node.DisposeAsync();
     }
 
-    /// <returns>False when the component refuses its arguments; the reason is added to the errors.</returns>
+    /// <returns>False if the component rejects its arguments. The reason is then added to the errors.</returns>
     private async Task<bool> TryMakeAsync(
         GraphNode node, object options, List<LoadError> errors, CancellationToken cancel)
     {
@@ -353,12 +357,12 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         _metrics.Evaluated(node.Id, started);
     }
 
-    /// <summary>A configuration on its way into force.</summary>
+    /// <summary>The state of a configuration that is being loaded.</summary>
     private sealed class Change
     {
         private int _known;
 
-        /// <summary>By id; null: it cannot be made.</summary>
+        /// <summary>The new components by id. A value is null if the component is delayed or has failed.</summary>
         public Dictionary<string, GraphNode?> Next { get; } = new(StringComparer.Ordinal);
 
         public List<GraphNode> Made { get; } = [];
@@ -369,10 +373,11 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
         public List<LoadError> Errors { get; } = [];
 
-        /// <summary>By id, those that are left out for now, with the component whose exports they wait for.</summary>
+        /// <summary>The ids of delayed components, each with the component whose exports it waits for.</summary>
         public Dictionary<string, GraphNode> Delayed { get; } = new(StringComparer.Ordinal);
 
-        /// <returns>The component that holds this one up, or this one if it is late itself; null: none.</returns>
+        /// <returns>The component with this id if its first exports are missing, or else the component that it waits
+        /// for. Null if neither applies.</returns>
         public GraphNode? FindLate(string id) =>
             Next.GetValueOrDefault(id) is { IsLate: true } late ? late : Delayed.GetValueOrDefault(id);
 

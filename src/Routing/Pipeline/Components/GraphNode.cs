@@ -10,19 +10,21 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>One component of the running graph with what is known of it.</summary>
+/// <summary>One component of the running graph, with its options, exports and health.</summary>
 internal sealed class GraphNode(
     ComponentPlan plan, LabelSets labels, Supervisor parent, TimeProvider time, NodeEvents events,
     Action<string> exported, Func<GraphNode, object, CancellationToken, Task<IReadOnlyList<string>>> reshape)
     : IComponentHost, IAsyncDisposable
 {
-    /// <summary>After a run of this length a fault counts as over.</summary>
+    /// <summary>After a restarted component has run this long, its crash no longer counts against its health.</summary>
     public static readonly TimeSpan SettledAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>Longest wait for a component that stops. After it, the component is left behind.</summary>
+    /// <summary>The longest wait for a component to stop. After that, the component is abandoned without being
+    /// disposed.</summary>
     private static readonly TimeSpan StopMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>A discovery that keeps failing must not keep former targets for ever.</summary>
+    /// <summary>After this time, a discovery counts as listed even without a result, so that one that keeps failing
+    /// does not keep former targets forever.</summary>
     public static readonly TimeSpan FirstListingTimeMax = TimeSpan.FromMinutes(5);
 
     private readonly CancellationTokenSource _stop = new();
@@ -59,7 +61,7 @@ internal sealed class GraphNode(
 
     public object? Exports => Volatile.Read(ref _exports);
 
-    /// <summary>Its first exports are still to come.</summary>
+    /// <summary>Whether the component is an <see cref="ILateExporter"/> that has not exported yet.</summary>
     public bool IsLate => _component is ILateExporter && Exports is null;
 
     public ComponentState State => new(
@@ -71,7 +73,8 @@ internal sealed class GraphNode(
 
     public IReadOnlyList<string> UnlistedDiscoveries { get; set; } = [];
 
-    /// <summary>Call it before the plan is evaluated, because a discovery exports before it counts as listed.</summary>
+    /// <summary>Returns the discoveries that a component depends on and that have not listed their targets yet. Call it
+    /// before the plan is evaluated, because a discovery exports before it counts as listed.</summary>
     public static IReadOnlyList<string> FindUnlisted(ComponentPlan plan, Func<string, GraphNode?> find)
     {
         var unlisted = new SortedSet<string>(StringComparer.Ordinal);
@@ -103,19 +106,20 @@ internal sealed class GraphNode(
 
     IReadOnlyList<ConfiguredComponent>? IComponentHost.ListConfigured() => ListConfigured?.Invoke();
 
-    /// <summary>Changes the exports without a word to those who use them.</summary>
-    /// <returns>The former ones.</returns>
+    /// <summary>Replaces the exports without notifying the components that use them.</summary>
+    /// <returns>The previous exports.</returns>
     public object? Replace(object? exports) => Interlocked.Exchange(ref _exports, exports);
 
     public void Report(HealthState state, string message) => _health.Report(state, message);
 
     void IComponentHost.Report(IReadOnlyList<Fault> faults, string activity) => _health.Report(faults, activity);
 
-    /// <summary>Its newest arguments cannot be taken over, so it works with those it had; null: they can
-    /// again.</summary>
+    /// <summary>Reports why the newest arguments were rejected, so that the component runs with its previous ones. Null
+    /// clears that fault.</summary>
     public void Refused(string? reason) => _health.SetArgumentError(reason);
 
-    /// <exception cref="ComponentException">The arguments cannot work; the component keeps what it had.</exception>
+    /// <exception cref="ComponentException">The arguments cannot be applied. The component keeps its previous
+    /// ones.</exception>
     public async ValueTask ApplyAsync(IComponent component, object options, CancellationToken cancel)
     {
         _component = component;
@@ -168,7 +172,7 @@ internal sealed class GraphNode(
     {
         _listingTimer?.Dispose();
         await _stop.CancelAsync();
-        if (!await Supervisor.EndedAsync(_running, StopMax)) return; // it may still use what would be disposed
+        if (!await Supervisor.EndedAsync(_running, StopMax)) return; // a component that still runs must not be disposed
         if (_component is not null) await _component.DisposeAsync();
         _stop.Dispose();
     }

@@ -11,22 +11,22 @@ public enum HealthState : byte
     /// <summary>A source that waits, because the next component accepts no lines at the moment.</summary>
     Blocked,
 
-    /// <summary>Its work is done.</summary>
+    /// <summary>The component has finished its work.</summary>
     Exited,
 
-    /// <summary>It is in the configuration and does not run, because it or something that it needs is not
+    /// <summary>The component is configured but does not run, because it or one of its dependencies is not
     /// supported.</summary>
     Disabled,
 
-    /// <summary>It works, but probably not as intended. Somebody should look at it.</summary>
+    /// <summary>The component works, but probably not as intended, and needs attention.</summary>
     Degraded,
 }
 
 /// <summary>The state of a component, and since when.</summary>
 public sealed record Health(HealthState State, string Message, DateTimeOffset Since)
 {
-    /// <summary>One for each code, the worst first. A state that was given as text has one unclassified fault.
-    /// </summary>
+    /// <summary>The faults, one for each code, worst first. An unhealthy, blocked or degraded state that was reported
+    /// as text has one unclassified fault.</summary>
     internal IReadOnlyList<Fault> Faults
     {
         get => field ?? (State is HealthState.Unhealthy or HealthState.Blocked or HealthState.Degraded
@@ -39,7 +39,7 @@ public sealed record Health(HealthState State, string Message, DateTimeOffset Si
     internal static Health Create(IEnumerable<Fault> faults, string activity, DateTimeOffset now) =>
         new Health(HealthState.Healthy, activity, now).Add(faults, now);
 
-    /// <param name="now">For the faults that have no start time.</param>
+    /// <param name="now">The start time for faults that have none.</param>
     internal Health Add(IEnumerable<Fault> faults, DateTimeOffset now)
     {
         var all = Fault.Merge(faults.Select(fault => fault with { Since = fault.Since ?? now }).Concat(Faults));
@@ -55,8 +55,8 @@ public sealed record Health(HealthState State, string Message, DateTimeOffset Si
         return new Health(state, worst.Message, worst.Since ?? now) { Faults = all };
     }
 
-    /// <summary>The same, with the remedies for this component, the syntax of its configuration, and the way in which
-    /// the node runs.</summary>
+    /// <summary>Returns this health with remedies that fit the component, the syntax of its configuration, and the way
+    /// in which the node is installed.</summary>
     internal Health FitTo(string component, bool isPromtail, Installation installation)
     {
         if (!Faults.Any(fault => fault.Kind.NamesOwnSettings || fault.Kind.DependsOnInstallation)) return this;

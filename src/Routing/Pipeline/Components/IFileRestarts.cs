@@ -1,10 +1,10 @@
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>A source of files that an operator can have read again, or left out up to their end.</summary>
+/// <summary>A file source that lets an operator read a file again from its start, or skip to its end.</summary>
 public interface IFileRestarts
 {
-    /// <param name="path">As <see cref="IComponent.Status"/> names it.</param>
-    /// <param name="atEnd">What is not read yet is left out; false: all is read again.</param>
-    /// <returns>False: the component reads no such file.</returns>
+    /// <param name="path">The path as it appears in <see cref="IComponent.Status"/>.</param>
+    /// <param name="atEnd">True to skip the unread data, false to read the whole file again.</param>
+    /// <returns>False if the component does not read this file.</returns>
     bool TryRestart(string path, bool atEnd);
 }

@@ -3,7 +3,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>What <c>forward_to</c> takes: the entry to a component that receives log entries.</summary>
+/// <summary>The input of a component that receives log entries. This is the element type of
+/// <c>forward_to</c>.</summary>
 [TypeName("LogsReceiver")]
 public interface ILogsReceiver : IReceiver<LogBatch>
 {
@@ -12,10 +13,10 @@ public interface ILogsReceiver : IReceiver<LogBatch>
 
     IInlet<LogBatch> IReceiver<LogBatch>.Open() => Open();
 
-    /// <summary>The most lines that the next batch should have, so that rate limits that wait pass them evenly.
-    /// </summary>
+    /// <summary>The maximum number of lines that the next batch should have, so that a rate limit that delays lines can
+    /// pass them evenly.</summary>
     internal int GetLinesMax() => int.MaxValue;
 }
 
-/// <summary>One source's way into the graph for its log entries.</summary>
+/// <summary>The connection over which one source sends log entries to a component.</summary>
 public interface ILogsInlet : IInlet<LogBatch>;

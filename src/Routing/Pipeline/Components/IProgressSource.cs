@@ -6,7 +6,8 @@ namespace Weir.Routing.Pipeline.Components;
 /// reader that hangs does not have to report anything itself.</summary>
 internal interface IProgressSource
 {
-    /// <summary>Any thread. It never waits for a reader, and makes no system call for an idle one.</summary>
+    /// <summary>Returns the current progress. May be called from any thread. It never waits for a reader, and makes no
+    /// system call for an idle one.</summary>
     SourceProgress ReadProgress();
 }
 
@@ -33,6 +34,8 @@ internal enum UnreadUnit : byte
 
 /// <summary>The data that one reader knows of and has not passed on yet.</summary>
 /// <param name="Subject">The path, container, partition or address. Unique within the source.</param>
-/// <param name="Position">How much it has passed on. If this decreases, the measurement of lag starts again.</param>
-/// <param name="Amount">The known data ends at <paramref name="Position"/> plus this.</param>
+/// <param name="Position">How much data the reader has passed on. If this decreases, the measurement of lag starts
+/// again.</param>
+/// <param name="Amount">The amount of unread data. The known data ends at <paramref name="Position"/> plus this
+/// amount.</param>
 internal sealed record UnreadData(string Subject, long Position, long Amount, UnreadUnit Unit);

@@ -3,8 +3,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>What <c>forward_to</c> of a metrics component takes: the entry to a component that receives
-/// samples.</summary>
+/// <summary>The input of a component that receives samples. This is the element type of a metrics component's
+/// <c>forward_to</c>.</summary>
 [TypeName("MetricsReceiver")]
 public interface ISamplesReceiver : IReceiver<SampleBatch>
 {
@@ -14,7 +14,7 @@ public interface ISamplesReceiver : IReceiver<SampleBatch>
     IInlet<SampleBatch> IReceiver<SampleBatch>.Open() => Open();
 }
 
-/// <summary>One source's way into the graph for its samples. Nothing on it holds samples back.</summary>
+/// <summary>The connection over which one source sends samples to a component. It never reports held lines.</summary>
 public interface ISamplesInlet : IInlet<SampleBatch>
 {
     bool IInlet<SampleBatch>.HoldsLines => false;

@@ -3,13 +3,13 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>What <c>output</c> of a component of OpenTelemetry takes: the entry to a component that receives logs,
-/// metrics or traces.</summary>
+/// <summary>The input of a component that receives OTLP logs, metrics or traces. The <c>output</c> block of an
+/// OpenTelemetry component lists such receivers.</summary>
 [TypeName("otelcol.Consumer")]
 public interface ITelemetryReceiver : IReceiver<TelemetryBatch>;
 
-/// <summary>One source's way into the graph for its telemetry. Only what makes lines of it may hold some
-/// back.</summary>
+/// <summary>The connection over which one source sends OTLP telemetry to a component, for components that never hold
+/// lines back. Only a conversion to lines can lead to held lines.</summary>
 public interface ITelemetryInlet : IInlet<TelemetryBatch>
 {
     bool IInlet<TelemetryBatch>.HoldsLines => false;

@@ -1,21 +1,22 @@
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>The lines that a source adds to each part of a batch, beyond those that a waiting rate limit allows.
-/// </summary>
+/// <summary>Tracks how many extra lines a source adds to each part of a split batch, beyond the number that a delaying
+/// rate limit allows.</summary>
 /// <remarks>Only the stages know which lines reach a limit. So parts grow while they pass without waiting, and return
 /// to the limit's size as soon as one has waited.</remarks>
 internal struct PartGrowth
 {
-    /// <summary>A part costs as much as a dozen lines. If a limit selects all of a grown part, that part waits as a
-    /// whole, once.</summary>
+    /// <summary>The maximum number of extra lines. Sending a part costs as much as a dozen lines. If all lines of a
+    /// grown part reach a limit, that part waits as a whole, once.</summary>
     public const int LinesMax = 64;
 
-    /// <summary>Half of a source's turn at a limit.</summary>
+    /// <summary>A part that takes at least this long has waited at a rate limit. This is half of a source's turn at a
+    /// limit.</summary>
     private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(25);
 
     public int Lines { get; private set; }
 
-    /// <param name="isFull">The part had as many lines as it could have.</param>
+    /// <param name="isFull">Whether the part had the maximum number of lines.</param>
     public void NotePart(TimeSpan duration, bool isFull)
     {
         if (duration >= WaitMin) Lines = 0;

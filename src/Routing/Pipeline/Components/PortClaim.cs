@@ -5,8 +5,8 @@ using Weir.Routing.Configuration.Binding;
 namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>An address on which a component is configured to listen.</summary>
-/// <param name="Host">As it is configured, without brackets.</param>
-/// <param name="Port">0: the system chooses one.</param>
+/// <param name="Host">The host as it is configured, without brackets.</param>
+/// <param name="Port">0 lets the system choose a port.</param>
 internal sealed record PortClaim(string Component, bool IsUdp, string Host, int Port)
 {
     /// <summary>The claims of all blocks in the arguments that implement <see cref="IListenerOptions"/>.</summary>

@@ -16,7 +16,7 @@ internal sealed class PortTable
     // Claims whose listener is about to ask for its socket. Only these keep a socket open that nobody reads.
     private HashSet<PortClaim> _expected = [];
 
-    /// <summary>Call it when a configuration is accepted, before any component changes.</summary>
+    /// <summary>Replaces all claims. Call it when a configuration is accepted, before any component changes.</summary>
     public void Configure(IEnumerable<PortClaim> claims)
     {
         lock (_gate)
@@ -27,7 +27,7 @@ internal sealed class PortTable
         }
     }
 
-    /// <summary>Call it before a single component gets new arguments.</summary>
+    /// <summary>Replaces the claims of one component. Call it before that component gets new arguments.</summary>
     public void Configure(string component, object options)
     {
         var claims = PortClaim.FindAll(component, options).ToList();
@@ -54,7 +54,8 @@ internal sealed class PortTable
         }
     }
 
-    /// <summary>The listener cannot start. Its port closes, so that senders are refused and keep their data.</summary>
+    /// <summary>Reports that the listener cannot start. Its port closes, so that senders are refused and keep their
+    /// data.</summary>
     public void GiveUp(PortClaim claim)
     {
         lock (_gate)
@@ -142,7 +143,7 @@ internal sealed class PortTable
 
         public IPEndPoint Endpoint { get; }
 
-        /// <summary>Only the table disposes it.</summary>
+        /// <summary>The socket, which only the table may dispose.</summary>
         public IDisposable Socket { get; }
 
         /// <summary>Cancelled when the listener stops, or when its successor asks for the port.</summary>
@@ -162,8 +163,8 @@ internal sealed class PortTable
             }
         }
 
-        /// <summary>Call it as soon as the listener reads no more, so that a successor does not wait for it to drain.
-        /// </summary>
+        /// <summary>Returns the socket to the table. Call it as soon as the listener stops reading, so that a successor
+        /// does not wait for the listener to drain.</summary>
         public void Release()
         {
             lock (_table._gate)

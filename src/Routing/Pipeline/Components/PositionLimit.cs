@@ -5,22 +5,24 @@ namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>Limits by number how many missing files, containers or pods of a component keep their positions. Age proves
 /// nothing: a disk or an engine may return after any time, and its logs would be sent again. Not thread-safe.</summary>
-/// <param name="missingMin">Only tests change it.</param>
+/// <param name="missingMin">The lowest value of <see cref="MissingMax"/>. Only tests change it.</param>
 /// <seealso href="docs/formats/source-records.md"/>
 internal sealed class PositionLimit(
     string component, ISourcePositions positions, int missingMin = PositionLimit.MissingMin)
 {
-    /// <summary>About 15 MB of heap.</summary>
+    /// <summary>This many positions take about 15 MB of heap.</summary>
     public const int MissingMin = 20_000;
 
     private readonly SourceKey _key = new("source peaks", component);
     private long _peak;
 
-    /// <summary>At least as many as were ever followed at once, because all of those can be on one mount.</summary>
+    /// <summary>How many missing sources keep their positions. It is at least the most that were ever followed at once,
+    /// because all of those can be on one mount.</summary>
     public int MissingMax =>
         (int)Math.Clamp(Math.Max(_peak, positions.Find(_key)?.Offset ?? 0), missingMin, int.MaxValue);
 
-    /// <summary>Call it when the targets change. It only writes a new peak above the minimum.</summary>
+    /// <summary>Records the number of followed sources. Call it when the targets change. Only a new peak above the
+    /// minimum is stored.</summary>
     public void NoteFollowed(int count)
     {
         if (count <= MissingMax) return;

@@ -4,7 +4,7 @@ namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>The result of reviewing a source's progress.</summary>
 /// <param name="Lag">How long ago the oldest unread data was first seen.</param>
-/// <param name="UnreadBytes">Of the readers that count bytes.</param>
+/// <param name="UnreadBytes">The unread data of the readers that count in bytes.</param>
 internal sealed record ProgressReview(
     TimeSpan Lag, long UnreadBytes, DateTimeOffset? LastContact, IReadOnlyList<Fault> Faults);
 
@@ -14,16 +14,19 @@ internal sealed record ProgressReview(
 /// two bursts of an overload.</remarks>
 internal sealed class ReadLag
 {
-    /// <summary>An idle node wakes at this period anyway, to describe itself.</summary>
+    /// <summary>The interval between reviews. An idle node wakes this often anyway, to report its state.</summary>
     public static readonly TimeSpan ReviewEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>A minute, less the jitter of timers, so that six reviews are enough.</summary>
+    /// <summary>Data that is unread for this long counts as lag. It is a minute less the jitter of timers, so that six
+    /// reviews are enough.</summary>
     private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(59);
 
-    /// <summary>Per reader. Beyond this, older observations are thinned out and the lag is less exact.</summary>
+    /// <summary>The maximum number of observations per reader. Beyond it, older observations are thinned out and the
+    /// lag is less exact.</summary>
     private const int ObservationsMax = 64;
 
-    /// <summary>For the last minute: the total of the readers that had not caught up since the review before.</summary>
+    /// <summary>For each review of the last minute: the total unread amount of the readers that had not caught up since
+    /// the previous review.</summary>
     private readonly List<(TimeSpan At, long Amount)> _backlogs = [];
 
     private Dictionary<string, List<Observation>> _readers = [];

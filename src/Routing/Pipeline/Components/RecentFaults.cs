@@ -3,11 +3,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>Reports the faults that single batches cause, until they stop recurring. Any thread.</summary>
-/// <param name="report">For a component that has other faults too. By default, they go to the host.</param>
+/// <summary>Reports the faults that single batches cause, until they stop recurring. Thread-safe.</summary>
+/// <param name="report">Receives the faults, for a component that combines them with others. By default, they are
+/// reported to the host.</param>
 internal sealed class RecentFaults(IComponentHost host, Action<IReadOnlyList<Fault>>? report = null)
 {
-    /// <summary>Spans several exports of an OpenTelemetry SDK, which are a minute apart by default.</summary>
+    /// <summary>How long a fault is reported after its last occurrence. This spans several exports of an OpenTelemetry
+    /// SDK, which are a minute apart by default.</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan ReviewInterval = TimeSpan.FromSeconds(30);

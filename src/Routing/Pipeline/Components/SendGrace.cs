@@ -9,7 +9,8 @@ internal sealed class SendGrace : IDisposable
     private readonly CancellationTokenSource _overdue;
     private readonly CancellationTokenRegistration _registration;
 
-    /// <param name="isBlocked">Asked at the stop: whether waiting is known not to help.</param>
+    /// <param name="isBlocked">Called when the source stops. If it returns true, waiting would not help, and the token
+    /// is cancelled at once.</param>
     public SendGrace(Func<bool> isBlocked, TimeProvider time, CancellationToken stop)
     {
         _overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);

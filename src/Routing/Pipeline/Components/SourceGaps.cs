@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>Notes the logs of a component that disappeared while Weir could not see them, without evidence of unread
-/// lines. The note lasts an hour, also across restarts. With such evidence, a source counts a loss instead. Any thread.
-/// </summary>
+/// lines. With such evidence, a source counts a loss instead. The note lasts an hour, also across restarts.
+/// Thread-safe.</summary>
 /// <seealso href="docs/formats/source-records.md"/>
 internal sealed class SourceGaps(string component, ISourcePositions positions, TimeProvider time)
 {
@@ -44,7 +44,8 @@ internal sealed class SourceGaps(string component, ISourcePositions positions, T
         }
     }
 
-    /// <summary>For <see cref="SourceProgress.Faults"/>. It does no I/O.</summary>
+    /// <summary>Returns the note about recent gaps, if any, for <see cref="SourceProgress.Faults"/>. Does no
+    /// I/O.</summary>
     public IReadOnlyList<Fault> FindFaults()
     {
         lock (_gate)
@@ -67,14 +68,15 @@ internal sealed class SourceGaps(string component, ISourcePositions positions, T
         return new Gap(UnixNanoseconds.ToTime(position.Offset), count, from, to, subject);
     }
 
-    /// <summary>A clock that was set back by days must not keep the note for days.</summary>
+    /// <summary>Returns the gap if it was noted within the last hour. A time far in the future does not count, so that
+    /// a clock that was set back by days does not keep the note for days.</summary>
     private Gap? FindRecent()
     {
         _gap ??= Parse(positions.Find(_key));
         return _gap is not null && (time.GetUtcNow() - _gap.At).Duration() < SpoolLosses.ShownFor ? _gap : null;
     }
 
-    /// <param name="At">When the last one was noted.</param>
+    /// <param name="At">When the last gap was noted.</param>
     /// <param name="From">Unix seconds, as is <paramref name="To"/>.</param>
     private sealed record Gap(DateTimeOffset At, int Count, long From, long To, string Subject);
 }

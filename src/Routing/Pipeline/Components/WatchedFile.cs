@@ -32,11 +32,11 @@ internal sealed class WatchedFile<T>
 
     public T Value => _value;
 
-    /// <summary>Why the present file is not used; null if it is.</summary>
+    /// <summary>Why the current file on disk is not in use. Null if it is in use.</summary>
     public Fault? Fault { get; private set; }
 
-    /// <summary>Reads a changed file once it is the same as at the last poll. A copy that is still being written can
-    /// look valid, and is no fault if it does not.</summary>
+    /// <summary>Reads a changed file once it has stayed the same for two polls. A file that is still being written
+    /// could look valid, and should not raise a fault if it looks invalid.</summary>
     public void Poll()
     {
         var before = _polled;

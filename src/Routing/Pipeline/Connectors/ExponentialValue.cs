@@ -2,13 +2,13 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>How many took how long, in buckets that grow by a factor. They become wider when there would be too
+/// <summary>An exponential histogram of durations. Its buckets are merged into wider ones when there would be too
 /// many.</summary>
-/// <param name="sizeMax">Buckets at most.</param>
+/// <param name="sizeMax">The maximum number of buckets.</param>
 internal sealed class ExponentialValue(int sizeMax) : PointValue
 {
     private const int ScaleMax = 20; // the narrowest buckets of OTLP's data model
-    private const int SizeMin = 2; // one bucket cannot hold what is below and above 1
+    private const int SizeMin = 2; // values below and above 1 never share a bucket
     private const int SizeLimit = 16_384;
 
     private readonly ulong[] _counts = new ulong[Math.Clamp(sizeMax, SizeMin, SizeLimit)];
@@ -29,7 +29,7 @@ internal sealed class ExponentialValue(int sizeMax) : PointValue
             return;
         }
 
-        // Bucket i of scale s holds what is above 2^(i/2^s), up to the same of i + 1.
+        // Bucket i of scale s holds the values above 2^(i/2^s), up to 2^((i+1)/2^s).
         var index = (int)Math.Ceiling(Math.ScaleB(Math.Log2(duration), _scale)) - 1;
         if (_size == 0) (_first, _size) = (index, 1);
         while (Math.Max(_first + _size - 1, index) - Math.Min(_first, index) >= _counts.Length)

@@ -35,11 +35,11 @@ public sealed record HostInfoOptions
 }
 
 /// <summary>Component <c>otelcol.connector.host_info</c>.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class HostInfoComponent(IComponentHost host)
     : Component<HostInfoOptions>(host), ITelemetryReceiver, ILossCounter
 {
-    /// <summary>Hosts in one report; of more, the rest comes with the next.</summary>
+    /// <summary>The maximum number of hosts in one report. Further hosts are ignored until the next interval.</summary>
     private const int HostsMax = 100_000;
 
     private readonly Lock _gate = new();
@@ -51,7 +51,7 @@ public sealed class HostInfoComponent(IComponentHost host)
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
 
-    /// <summary>Reports while traces come.</summary>
+    /// <summary>Sends a report after each interval in which traces have arrived.</summary>
     public override async Task RunAsync(CancellationToken cancel)
     {
         using var next = new TelemetryFanOut(() => _options.Output);
@@ -122,7 +122,7 @@ public sealed class HostInfoComponent(IComponentHost host)
 
         public void Dispose()
         {
-            // Nothing is held.
+            // The inlet has nothing to release.
         }
     }
 }

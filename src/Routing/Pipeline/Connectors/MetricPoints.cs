@@ -3,7 +3,7 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Kinds of metrics, by the field of a metric that holds their points.</summary>
+/// <summary>The kinds of metrics, numbered as the field of an OTLP metric that holds their points.</summary>
 internal enum PointKind
 {
     Sum = 7,
@@ -11,8 +11,8 @@ internal enum PointKind
     ExponentialHistogram = 10,
 }
 
-/// <summary>The data points of one metric on their way into a request.</summary>
-/// <param name="isDelta">They say what has come since the last ones, not since the start.</param>
+/// <summary>Collects the encoded data points of one metric until they are moved into a request.</summary>
+/// <param name="isDelta">Whether the points have delta temporality instead of cumulative.</param>
 internal sealed class MetricPoints(string name, string unit, PointKind kind, bool isDelta)
 {
     private readonly FieldBuffer _points = new();
@@ -24,9 +24,10 @@ internal sealed class MetricPoints(string name, string unit, PointKind kind, boo
     /// <summary>Size of the points so far.</summary>
     public int Bytes => _points.Written.Length;
 
-    /// <param name="attributes">Of <see cref="PointAttributes"/>.</param>
-    /// <param name="start">Since when it counts; nanoseconds since the Unix epoch, as <paramref name="time"/>.</param>
-    /// <param name="exemplars">Messages without a time.</param>
+    /// <param name="attributes">Encoded attributes from <see cref="PointAttributes"/>.</param>
+    /// <param name="start">The start time of the point in nanoseconds since the Unix epoch, which is also the unit of
+    /// <paramref name="time"/>.</param>
+    /// <param name="exemplars">Encoded exemplars without a time. They get the time of the point.</param>
     public void Add(
         ReadOnlySpan<byte> attributes, PointValue value, long start, long time, IReadOnlyList<byte[]>? exemplars = null)
     {
@@ -47,13 +48,13 @@ internal sealed class MetricPoints(string name, string unit, PointKind kind, boo
         _points.Bytes(1, _point.Written);
     }
 
-    /// <summary>Hands the points over, if there are any.</summary>
-    /// <param name="scope">The metrics of a scope.</param>
+    /// <summary>Moves the collected points into a new metric of the scope, if there are any.</summary>
+    /// <param name="scope">A <c>ScopeMetrics</c> message.</param>
     public void MoveTo(OtlpMessage scope)
     {
         if (Bytes == 0) return;
         _points.Number(2, isDelta ? 1UL : 2);
-        if (kind == PointKind.Sum) _points.Number(3, 1); // it only grows
+        if (kind == PointKind.Sum) _points.Number(3, 1); // is_monotonic
         var metric = scope.Add(2);
         metric.SetText(1, name);
         if (unit.Length > 0) metric.SetText(3, unit);
@@ -62,17 +63,18 @@ internal sealed class MetricPoints(string name, string unit, PointKind kind, boo
     }
 }
 
-/// <summary>Makes export requests of the points of some metrics.</summary>
+/// <summary>Builds OTLP export requests from the points of several metrics.</summary>
 /// <param name="scope">Name of the scope.</param>
 internal sealed class MetricRequests(string scope, params MetricPoints[] metrics)
 {
-    // Exporters cut what is above 1 MiB, and samples take more memory than points.
+    // Exporters split requests above 1 MiB, and samples take more memory than points.
     private const int BytesMax = 512 * 1024;
 
     private List<OtlpMessage> _requests = [];
     private int _room;
 
-    /// <summary>The points so far should go into a request.</summary>
+    /// <summary>Whether the collected points have reached the size of a request, so that the caller should call
+    /// <see cref="Close"/>.</summary>
     public bool IsFull => Bytes >= BytesMax;
 
     private int Bytes
@@ -86,7 +88,7 @@ internal sealed class MetricRequests(string scope, params MetricPoints[] metrics
     }
 
     /// <summary>Puts the points so far into a request.</summary>
-    /// <param name="resource">What they are about: a message; empty for none.</param>
+    /// <param name="resource">The encoded <c>Resource</c> that the points belong to. May be empty.</param>
     public void Close(byte[] resource)
     {
         var bytes = Bytes;
@@ -105,7 +107,7 @@ internal sealed class MetricRequests(string scope, params MetricPoints[] metrics
         foreach (var metric in metrics) metric.MoveTo(scoped);
     }
 
-    /// <returns>All requests; they are the caller's.</returns>
+    /// <returns>All requests. The caller takes ownership of them.</returns>
     public IReadOnlyList<OtlpMessage> Take()
     {
         var requests = _requests;

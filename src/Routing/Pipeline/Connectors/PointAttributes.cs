@@ -2,10 +2,10 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Attributes of a data point as they are sent. Their bytes also tell its series from others.</summary>
+/// <summary>Builds the encoded attributes of a data point. These bytes also identify the point's series.</summary>
 internal sealed class PointAttributes
 {
-    /// <summary>Holds each pair in <see cref="Written"/>.</summary>
+    /// <summary>The field number of each key-value pair in <see cref="Written"/>.</summary>
     public const int PairsField = 1;
 
     private readonly FieldBuffer _pairs = new();

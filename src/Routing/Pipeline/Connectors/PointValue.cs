@@ -3,17 +3,17 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>What a data point says of the spans of its series.</summary>
+/// <summary>The value of a data point, aggregated from the spans of its series.</summary>
 internal abstract class PointValue
 {
-    /// <param name="duration">Of one span, in the unit of the metric.</param>
+    /// <param name="duration">The duration of one span, in the unit of the metric.</param>
     public abstract void Add(double duration);
 
     /// <summary>Writes the fields of the value into a data point.</summary>
     public abstract void Write(FieldBuffer point);
 }
 
-/// <summary>How many there were.</summary>
+/// <summary>Counts spans.</summary>
 internal sealed class CountValue : PointValue
 {
     private long _count;
@@ -23,15 +23,15 @@ internal sealed class CountValue : PointValue
     public override void Write(FieldBuffer point) => point.Fixed64(6, (ulong)_count);
 }
 
-/// <summary>How many took how long, in buckets with given bounds.</summary>
-/// <param name="bounds">Ascending. A bucket holds its upper bound.</param>
+/// <summary>A histogram of durations with explicit bucket bounds.</summary>
+/// <param name="bounds">The upper bounds in ascending order. Each bound is inclusive.</param>
 internal sealed class HistogramValue(double[] bounds) : PointValue
 {
     private readonly ulong[] _counts = new ulong[bounds.Length + 1];
     private ulong _count;
     private double _sum;
 
-    /// <param name="unit">Length of one.</param>
+    /// <param name="unit">The unit in which the bounds are returned.</param>
     public static double[] BoundsOf(IEnumerable<TimeSpan> buckets, TimeSpan unit) =>
         [.. buckets.Select(bucket => bucket / unit).Order().Distinct()];
 

@@ -6,12 +6,14 @@ using Weir.Protocol.Time;
 namespace Weir.Routing.Pipeline.Connectors;
 
 /// <summary>Numbers the resources whose span metrics would be one series in Prometheus or Mimir.</summary>
-/// <remarks>Those keep only <c>job</c> and <c>instance</c> of a resource, so they cannot tell the workers of a service
-/// apart, or a process from its successor.</remarks>
-/// <param name="countMax">Indexes that are kept between two reports of deltas.</param>
+/// <remarks>Prometheus and Mimir keep only <c>job</c> and <c>instance</c> of a resource, so they cannot tell the
+/// workers of a service apart, or a process from its successor.</remarks>
+/// <param name="countMax">With delta temporality, the maximum number of indexes that are kept from one report to the
+/// next.</param>
 internal sealed class ResourceIndexes(int countMax)
 {
-    /// <summary>After this time without spans, a resource yields its indexes, so restarts do not add up.</summary>
+    /// <summary>After this time without spans, a resource's indexes can be reused, so that restarts of a service do not
+    /// keep adding indexes.</summary>
     private const long IdleMin = 5 * 60 * UnixNanoseconds.PerSecond;
 
     // The position in a list is the index, and null is a free one.
@@ -19,7 +21,7 @@ internal sealed class ResourceIndexes(int countMax)
     private long _idleBefore = long.MinValue;
 
     /// <summary>Finds the index for a new series. An idle resource that holds it loses its series.</summary>
-    /// <param name="isShared">Another resource has or had the same series.</param>
+    /// <param name="isShared">Whether another resource has or had the same series.</param>
     public int Claim(ResourceSeries resource, int metric, UInt128 attributes, out bool isShared)
     {
         var key = new SeriesKey(resource.Target, metric, attributes);
@@ -40,7 +42,8 @@ internal sealed class ResourceIndexes(int countMax)
 
     /// <summary>After a report, frees the indexes of the series that have ended.</summary>
     /// <param name="reportedBefore">The time of the previous report.</param>
-    /// <param name="isDelta">Series end with each report, but must have the same index in the next.</param>
+    /// <param name="isDelta">Whether the temporality is delta. Series then end with each report, but must have the same
+    /// index in the next.</param>
     public void Release(long now, long reportedBefore, bool isDelta)
     {
         _idleBefore = Math.Min(now - IdleMin, reportedBefore);
@@ -64,7 +67,8 @@ internal sealed class ResourceIndexes(int countMax)
     public static UInt128 GetTarget(ReadOnlySpan<byte> resource) => GetKey(resource, "service.name"u8)
         + 3 * GetKey(resource, "service.namespace"u8) + 5 * GetKey(resource, "service.instance.id"u8);
 
-    /// <summary>Index 0 adds no attribute, so a series that only one resource has is not marked.</summary>
+    /// <summary>Adds the attribute <c>resource.index</c>. Index 0 adds no attribute, so a series that only one resource
+    /// has is not marked.</summary>
     public static byte[] AddIndex(ReadOnlySpan<byte> attributes, int index)
     {
         if (index == 0) return attributes.ToArray();
@@ -73,7 +77,7 @@ internal sealed class ResourceIndexes(int countMax)
         return [.. attributes, .. added.Written];
     }
 
-    /// <summary>An empty text is the same as none, as for a label.</summary>
+    /// <summary>Hashes the text of an attribute. An empty text counts as a missing attribute, as for a label.</summary>
     private static UInt128 GetKey(ReadOnlySpan<byte> resource, ReadOnlySpan<byte> name)
     {
         WireAttributes.TryFind(resource, SpanReader.ResourceAttributesField, name, out var value);

@@ -1,24 +1,24 @@
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>A request between two services, while only one side of it is known. It is used again for
-/// others.</summary>
+/// <summary>A request between two services, of which only one span has arrived so far. Instances are pooled and
+/// reused.</summary>
 internal sealed class ServiceEdge
 {
     public ServiceEdge() => Place = new LinkedListNode<ServiceEdge>(this);
 
-    /// <summary>Its place among those that wait.</summary>
+    /// <summary>This edge's node in the list of waiting edges.</summary>
     public LinkedListNode<ServiceEdge> Place { get; }
 
-    /// <summary>The trace, and the client's span.</summary>
+    /// <summary>The trace id, and the id of the client's span.</summary>
     public (UInt128 Trace, ulong Span) Key { get; set; }
 
-    /// <summary>When it came, nanoseconds since the Unix epoch.</summary>
+    /// <summary>When the first span arrived, in nanoseconds since the Unix epoch.</summary>
     public long Start { get; set; }
 
     /// <summary>Name and dimensions of the client; empty while it is unknown.</summary>
     public PointAttributes Client { get; } = new();
 
-    /// <summary>The same for the server.</summary>
+    /// <summary>The name and dimensions of the server. Empty while the server is unknown.</summary>
     public PointAttributes Server { get; } = new();
 
     public double ClientSeconds { get; set; }
@@ -27,10 +27,11 @@ internal sealed class ServiceEdge
 
     public bool IsFailed { get; set; }
 
-    /// <summary>As the attribute <c>connection_type</c> has it; empty for a plain request.</summary>
+    /// <summary>The value of the attribute <c>connection_type</c>. Empty for a plain request.</summary>
     public byte[] Connection { get; set; } = [];
 
-    /// <summary>What the client calls the server: an <c>AnyValue</c>; empty where it does not say.</summary>
+    /// <summary>The client's name for the server, as an encoded <c>AnyValue</c>. Empty if the client's span has no peer
+    /// attribute.</summary>
     public byte[] Peer { get; set; } = [];
 
     public bool HasClient => !Client.Written.IsEmpty;
@@ -47,8 +48,8 @@ internal sealed class ServiceEdge
     }
 }
 
-/// <summary>All requests with the same attributes.</summary>
-/// <param name="start">When the first one came, nanoseconds since the Unix epoch.</param>
+/// <summary>The counters and latency histograms of all requests with the same attributes.</summary>
+/// <param name="start">When the first request arrived, in nanoseconds since the Unix epoch.</param>
 internal sealed class EdgeSeries(byte[] attributes, PointValue clientLatency, PointValue serverLatency, long start)
 {
     private readonly SpanSeries _requests = new(attributes, new CountValue(), start);

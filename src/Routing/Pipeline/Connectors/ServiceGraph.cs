@@ -5,8 +5,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>What <c>otelcol.connector.servicegraph</c> has counted. A request is a client's span and the server's span
-/// below it.</summary>
+/// <summary>Aggregates the metrics of <c>otelcol.connector.servicegraph</c>. A request consists of a client span and
+/// its child server span.</summary>
 internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
 {
     private const int SeriesMax = 100_000; // about 120 MB with the default buckets
@@ -80,7 +80,7 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
     private void AddClient(in SpanReader span, ReadOnlySpan<byte> service, long now)
     {
         if (Find(span.TraceId, span.SpanId, now) is not { } edge) return;
-        edge.Client.Clear(); // somebody has repeated the span
+        edge.Client.Clear(); // in case the span arrives twice
         edge.Client.Add("client"u8, service);
         edge.ClientSeconds = span.Nanoseconds / (double)UnixNanoseconds.PerSecond;
         edge.IsFailed |= span.Status == SpanStatus.Error;
@@ -127,11 +127,12 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
         || WireAttributes.TryFind(span.Span, SpanReader.AttributesField, name, out value);
 
     /// <param name="client">Id of the client's span.</param>
-    /// <returns>Null when there is no room, which is counted.</returns>
+    /// <returns>The waiting edge, or a new one. Null if the store is full, and the span is then counted as
+    /// dropped.</returns>
     private ServiceEdge? Find(ReadOnlySpan<byte> trace, ReadOnlySpan<byte> client, long now)
     {
         BinaryPrimitives.TryReadUInt128BigEndian(trace, out var traceId);
-        BinaryPrimitives.TryReadUInt64BigEndian(client, out var spanId); // 0 for the server of a root
+        BinaryPrimitives.TryReadUInt64BigEndian(client, out var spanId); // 0 for a server span that is a root
         if (_waiting.TryGetValue((traceId, spanId), out var edge)) return edge;
         if (_waiting.Count >= options.Store.ItemsMax)
         {
@@ -153,7 +154,8 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
         Remove(edge);
     }
 
-    /// <param name="virtualSide">Which one sent no span; empty for none.</param>
+    /// <param name="virtualSide">The side that sent no span, "client" or "server". Empty if both sides sent
+    /// one.</param>
     private void Complete(ServiceEdge edge, ReadOnlySpan<byte> virtualSide, long now)
     {
         _attributes.Clear();
@@ -217,7 +219,7 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
         Complete(edge, "server"u8, now);
     }
 
-    /// <summary>The metrics on their way into requests.</summary>
+    /// <summary>The buffers in which the points of each metric are collected for export.</summary>
     private sealed class Output
     {
         public Output(PointKind latency)

@@ -5,7 +5,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Writes the attributes by which a span is counted.</summary>
+/// <summary>Builds the attributes (dimensions) that determine the series in which a span is counted.</summary>
 internal sealed class SpanDimensions
 {
     private const string Service = "service.name";
@@ -14,7 +14,8 @@ internal sealed class SpanDimensions
     private const string Status = "status.code";
     private const string Instance = "collector.instance.id";
 
-    /// <summary>Attributes that one glob selects. It is the SDKs' default limit for a span.</summary>
+    /// <summary>The maximum number of attributes that one glob selects. This is the SDKs' default limit for a
+    /// span.</summary>
     private const int MatchesMax = 128;
 
     private static readonly byte[][] Kinds = [.. SpanWords.KindConstants.Select(one => Encoding.ASCII.GetBytes(one))];
@@ -54,17 +55,18 @@ internal sealed class SpanDimensions
         _hasStatus = !options.ExcludedDimensions.Contains(Status);
     }
 
-    /// <summary>What every span is counted by, unless it is excluded.</summary>
+    /// <summary>The dimensions that every span gets, unless they are excluded.</summary>
     public static IReadOnlyList<string> Defaults { get; } = [Service, Name, Kind, Status];
 
-    /// <summary>As <see cref="PointAttributes.Written"/>, for the span that was written last.</summary>
+    /// <summary>The encoded attributes of the span that was written last, as in
+    /// <see cref="PointAttributes.Written"/>.</summary>
     public ReadOnlySpan<byte> Written => _attributes.Written;
 
     public static bool TryFindService(ReadOnlySpan<byte> resource, out ReadOnlySpan<byte> service) =>
         WireAttributes.TryFind(resource, SpanReader.ResourceAttributesField, "service.name"u8, out service);
 
-    /// <summary>Writes what all metrics are counted by.</summary>
-    /// <param name="occurrence">The event that is counted; empty for the span itself.</param>
+    /// <summary>Writes the dimensions that all metrics share.</summary>
+    /// <param name="occurrence">The span event that is being counted. Empty when the span itself is counted.</param>
     public void Write(in SpanReader span, ReadOnlySpan<byte> occurrence = default)
     {
         _attributes.Clear();
@@ -77,10 +79,10 @@ internal sealed class SpanDimensions
         Add(_all, span, occurrence);
     }
 
-    /// <summary>Adds what only calls are counted by.</summary>
+    /// <summary>Adds the dimensions that only the calls metric has.</summary>
     public void AddOfCalls(in SpanReader span) => Add(_ofCalls, span, default);
 
-    /// <summary>Adds what only events are counted by.</summary>
+    /// <summary>Adds the dimensions that only the events metric has.</summary>
     public void AddOfEvents(in SpanReader span, ReadOnlySpan<byte> occurrence) => Add(_ofEvents, span, occurrence);
 
     private static Dimension[] Compile(IReadOnlyList<SpanDimensionOptions> dimensions) =>
@@ -89,8 +91,8 @@ internal sealed class SpanDimensions
             new Dimension(Encoding.UTF8.GetBytes(one.Name), ValueOf(one.Default), one.CompileGlob())),
     ];
 
-    /// <returns>Of <paramref name="next"/> and the matching attributes, the pair with the first name after the given
-    /// one.</returns>
+    /// <returns>The pair with the smallest name after <paramref name="after"/>, among <paramref name="next"/> and the
+    /// attributes that match the glob.</returns>
     private static ReadOnlySpan<byte> FindNext(
         ReadOnlySpan<byte> owner, int field, GoRegex glob, ReadOnlySpan<byte> after, ReadOnlySpan<byte> next)
     {
@@ -137,7 +139,8 @@ internal sealed class SpanDimensions
         }
     }
 
-    /// <summary>In the order of their names, because the order in a span must not make another series.</summary>
+    /// <summary>Adds the attributes that match a glob, sorted by name, so that their order in a span does not create
+    /// another series.</summary>
     private void AddMatching(GoRegex glob, in SpanReader span, ReadOnlySpan<byte> occurrence)
     {
         scoped ReadOnlySpan<byte> name = default;
@@ -168,6 +171,7 @@ internal sealed class SpanDimensions
         }
     }
 
-    /// <param name="Default">An <c>AnyValue</c>; null: spans without the attribute lack the dimension.</param>
+    /// <param name="Default">An encoded <c>AnyValue</c> for spans without the attribute. If it is null, such spans omit
+    /// the dimension.</param>
     private sealed record Dimension(byte[] Name, byte[]? Default, GoRegex? Glob);
 }

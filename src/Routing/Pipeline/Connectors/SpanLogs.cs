@@ -5,7 +5,7 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Makes log records of the spans of a request.</summary>
+/// <summary>Converts the spans of one request to log records.</summary>
 internal sealed class SpanLogs(SpanLogsOptions options)
 {
     private static readonly string[] Statuses = ["", "Ok", "Error"];
@@ -14,7 +14,7 @@ internal sealed class SpanLogs(SpanLogsOptions options)
     private readonly SpanLogNames _names = options.Names;
     private OtlpMessage? _scope; // holds the records
 
-    /// <returns>An <c>ExportLogsServiceRequest</c>; null where there is nothing to say.</returns>
+    /// <returns>An <c>ExportLogsServiceRequest</c>, or null if no records were produced.</returns>
     public OtlpMessage? Convert(OtlpMessage traces)
     {
         foreach (var resource in traces.Messages(1))
@@ -36,7 +36,7 @@ internal sealed class SpanLogs(SpanLogsOptions options)
         return _scope is null ? null : _request;
     }
 
-    /// <param name="occurrence">An event of the span, where the record is about one.</param>
+    /// <param name="occurrence">The span event that the record is about, or null for other records.</param>
     private void Add(string kind, OtlpMessage span, Dictionary<string, object?> process, string trace, bool isProcess,
         OtlpMessage? occurrence = null)
     {
@@ -60,7 +60,7 @@ internal sealed class SpanLogs(SpanLogsOptions options)
         var record = _scope.Add(2);
         record.SetFixed64(1, occurrence?.Number(1) ?? end);
         record.SetMessage(5, OtlpValue.Write(LogfmtText.Of(pairs)));
-        record.SetBytes(9, span.Bytes(1).ToArray()); // their memory goes with their request
+        record.SetBytes(9, span.Bytes(1).ToArray()); // copied, because the trace request's buffer is pooled
         record.SetBytes(10, span.Bytes(2).ToArray());
         var attributes = new OtlpAttributes(record, 6);
         attributes.Set(_names.Kind, kind);

@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Telemetry;
 namespace Weir.Routing.Pipeline.Connectors;
 
 /// <summary>Component <c>otelcol.connector.spanlogs</c>.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class SpanLogsComponent(IComponentHost host) : Component<SpanLogsOptions>(host), ITelemetryReceiver
 {
     private volatile SpanLogsOptions _options = new();
@@ -20,7 +20,7 @@ public sealed class SpanLogsComponent(IComponentHost host) : Component<SpanLogsO
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Converts each batch on the loop of whoever sends.</summary>
+    /// <summary>Converts each batch synchronously, on the sender's loop.</summary>
     private sealed class Inlet(SpanLogsComponent owner) : IInlet<TelemetryBatch>
     {
         private readonly TelemetryFanOut _next = new(() => owner._options.Output);

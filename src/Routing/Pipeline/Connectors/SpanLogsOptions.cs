@@ -40,7 +40,7 @@ public sealed record SpanLogsOptions
     [Argument("labels")]
     public IReadOnlyList<string> Labels { get; init; } = [];
 
-    /// <summary>Other names for what every record has.</summary>
+    /// <summary>Other names for the standard keys of the records.</summary>
     [Block("overrides")]
     public SpanLogNames Names { get; init; } = new();
 
@@ -57,23 +57,23 @@ public sealed record SpanLogNames
     [Argument("logs_instance_tag")]
     public string Kind { get; init; } = "traces";
 
-    /// <summary>Name of the service.</summary>
+    /// <summary>Key for the name of the service.</summary>
     [Argument("service_key")]
     public string Service { get; init; } = "svc";
 
-    /// <summary>Name of the span.</summary>
+    /// <summary>Key for the name of the span.</summary>
     [Argument("span_name_key")]
     public string Span { get; init; } = "span";
 
-    /// <summary>Status of the span, where it has one.</summary>
+    /// <summary>Key for the status of the span, if it has one.</summary>
     [Argument("status_key")]
     public string Status { get; init; } = "status";
 
-    /// <summary>How long the span took.</summary>
+    /// <summary>Key for the duration of the span.</summary>
     [Argument("duration_key")]
     public string Duration { get; init; } = "dur";
 
-    /// <summary>Id of the trace.</summary>
+    /// <summary>Key for the trace id.</summary>
     [Argument("trace_id_key")]
     public string TraceId { get; init; } = "tid";
 }

@@ -5,10 +5,11 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>What <c>otelcol.connector.spanmetrics</c> has counted.</summary>
+/// <summary>Aggregates the metrics of <c>otelcol.connector.spanmetrics</c>.</summary>
 internal sealed class SpanMetrics : ITraceMetrics
 {
-    /// <summary>Series of all resources, whatever the arguments say: about 80 MB with the default buckets.</summary>
+    /// <summary>The limit for the series of all resources together, regardless of the arguments. That is about 80 MB
+    /// with the default buckets.</summary>
     private const int SeriesMax = 100_000;
 
     // Indexes of metrics.
@@ -28,11 +29,11 @@ internal sealed class SpanMetrics : ITraceMetrics
     private readonly MetricPoints[] _points;
     private readonly MetricRequests _requests;
     private readonly Dictionary<UInt128, ResourceSeries> _resources = [];
-    private readonly Dictionary<UInt128, long> _ends = []; // of the last differences, by resource and attributes
+    private readonly Dictionary<UInt128, long> _ends = []; // end times of the last deltas, by resource and attributes
     private readonly ResourceIndexes _indexes = new(SeriesMax);
     private readonly PointValue _emptyHistogram;
     private long _reportedAt = long.MinValue;
-    private int _count; // of series
+    private int _count; // the number of series
 
     public SpanMetrics(SpanMetricsOptions options)
     {
@@ -154,10 +155,11 @@ internal sealed class SpanMetrics : ITraceMetrics
         ResourceSeries resource, int metric, UInt128 key, ReadOnlySpan<byte> attributes, long now)
     {
         var indexed = ResourceIndexes.AddIndex(attributes, _indexes.Claim(resource, metric, key, out var isShared));
-        // A difference goes on where the last one of its series ended.
+        // A delta starts where the previous delta of its series ended.
         if (_isDelta) return new(indexed, CreateValue(metric), _ends.GetValueOrDefault(resource.Key + key, now));
 
-        // The last report may have had a predecessor, and Prometheus keeps one sample of a series per millisecond.
+        // The last report may have included a predecessor of this series, and Prometheus keeps only one sample of a
+        // series per millisecond.
         var start = Math.Max(now, _reportedAt + UnixNanoseconds.PerMillisecond);
         return new(indexed, CreateValue(metric), start, isShared ? _emptyHistogram : null);
     }
@@ -166,7 +168,8 @@ internal sealed class SpanMetrics : ITraceMetrics
         : _options.Histogram.Exponential is { } buckets ? new ExponentialValue(buckets.SizeMax)
         : new HistogramValue(_bounds);
 
-    /// <summary>Finds what a resource has, whatever the order of its attributes.</summary>
+    /// <summary>Finds or creates the series of a resource. The order of the resource's attributes does not
+    /// matter.</summary>
     private ResourceSeries Find(ReadOnlySpan<byte> message, long now)
     {
         UInt128 key = 0;
@@ -179,7 +182,7 @@ internal sealed class SpanMetrics : ITraceMetrics
 
         if (!_resources.TryGetValue(key, out var resource))
         {
-            // Full: what other resources send is counted by one that has no attributes.
+            // At the limit, the spans of all new resources are counted under one resource without attributes.
             var isFull = _count >= SeriesMax;
             if (isFull) key = 0;
             if (!isFull || !_resources.TryGetValue(key, out resource))
@@ -197,7 +200,7 @@ internal sealed class SpanMetrics : ITraceMetrics
         return _resourceKeys.Length == 0;
     }
 
-    /// <summary>Removes what was quiet for too long, and resources that are too many.</summary>
+    /// <summary>Removes expired resources and series, and the least recently seen resources above the limit.</summary>
     private void Forget(long now)
     {
         var resourcesEnd = EndOf(_options.ResourceExpiration);
@@ -225,7 +228,7 @@ internal sealed class SpanMetrics : ITraceMetrics
         for (var metric = 0; metric < resource.Metrics.Length; metric++) resource.Metrics[metric] = [];
     }
 
-    /// <summary>Of differences, only their ends are kept.</summary>
+    /// <summary>Resets all series after a report of deltas. Only their end times are kept.</summary>
     private void BeginAnew()
     {
         foreach (var resource in _resources.Values) Remove(resource);

@@ -129,7 +129,7 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     }
 }
 
-/// <summary>What figures count from.</summary>
+/// <summary>Whether the metrics count from the start or from the previous report.</summary>
 public enum SpanMetricsTemporality
 {
     [Spelling("CUMULATIVE")] Cumulative,
@@ -191,7 +191,7 @@ public sealed record SpanHistogramOptions : IValidated
     [Block("explicit")]
     public ExplicitBucketsOptions? Explicit { get; init; }
 
-    /// <summary>Buckets that fit themselves to the durations.</summary>
+    /// <summary>Exponential buckets, whose width adapts to the durations.</summary>
     [Block("exponential")]
     public ExponentialBucketsOptions? Exponential { get; init; }
 

@@ -3,8 +3,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Walks the spans of a request where they stand, allocating nothing.</summary>
-/// <remarks>Reads what <see cref="Protocol.Otlp.ExportRequest.TryInspect"/> has checked.</remarks>
+/// <summary>Iterates over the spans of an encoded request, without allocating.</summary>
+/// <remarks>The request must have been validated by <see cref="Protocol.Otlp.ExportRequest.TryInspect"/>.</remarks>
 internal ref struct SpanReader(ReadOnlySpan<byte> request)
 {
     public const int AttributesField = 9;
@@ -16,23 +16,24 @@ internal ref struct SpanReader(ReadOnlySpan<byte> request)
     private FieldReader _scopes;
     private FieldReader _spans;
 
-    /// <summary>The message of the span's resource, as it came.</summary>
+    /// <summary>The encoded resource of the current span.</summary>
     public ReadOnlySpan<byte> Resource { get; private set; }
 
-    /// <summary>Resources so far: another number means another resource.</summary>
+    /// <summary>The number of resources read so far. A change shows that the current span belongs to another
+    /// resource.</summary>
     public int ResourcesRead { get; private set; }
 
-    /// <summary>The message of the span's scope.</summary>
+    /// <summary>The encoded scope of the current span.</summary>
     public ReadOnlySpan<byte> Scope { get; private set; }
 
-    /// <summary>The message of the span.</summary>
+    /// <summary>The current span in protobuf encoding.</summary>
     public ReadOnlySpan<byte> Span { get; private set; }
 
     public ReadOnlySpan<byte> TraceId { get; private set; }
 
     public ReadOnlySpan<byte> SpanId { get; private set; }
 
-    /// <summary>Empty: it is a root.</summary>
+    /// <summary>Empty for a root span.</summary>
     public ReadOnlySpan<byte> ParentId { get; private set; }
 
     public ReadOnlySpan<byte> Name { get; private set; }
@@ -41,10 +42,10 @@ internal ref struct SpanReader(ReadOnlySpan<byte> request)
 
     public SpanStatus Status { get; private set; }
 
-    /// <summary>How long it took; 0 where it ended before it began.</summary>
+    /// <summary>The duration of the span, or 0 if its end is before its start.</summary>
     public ulong Nanoseconds { get; private set; }
 
-    /// <returns>False when there is none left.</returns>
+    /// <returns>False if there are no more spans.</returns>
     public bool TryRead()
     {
         while (true)

@@ -3,10 +3,11 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>The spans of a resource that one data point counts.</summary>
-/// <param name="attributes">Of <see cref="PointAttributes"/>.</param>
-/// <param name="start">Since when it counts, nanoseconds since the Unix epoch.</param>
-/// <param name="empty">For a histogram that starts with a zero, as counters do.</param>
+/// <summary>One series of span metrics, with its attributes, value and exemplars.</summary>
+/// <param name="attributes">Encoded attributes from <see cref="PointAttributes"/>.</param>
+/// <param name="start">The start time of the series, in nanoseconds since the Unix epoch.</param>
+/// <param name="empty">An empty histogram to report before the first value, as counters report a zero. Null to report
+/// none.</param>
 internal sealed class SpanSeries(byte[] attributes, PointValue value, long start, PointValue? empty = null)
 {
     private static readonly CountValue None = new();
@@ -22,7 +23,8 @@ internal sealed class SpanSeries(byte[] attributes, PointValue value, long start
         LastSeen = now;
     }
 
-    /// <summary>Names a span that it counts, unless there are enough.</summary>
+    /// <summary>Adds the span as an exemplar, unless the series already has <paramref name="countMax"/> of
+    /// them.</summary>
     public void AddExemplar(in SpanReader span, double duration, int countMax)
     {
         _exemplars ??= [];
@@ -34,14 +36,14 @@ internal sealed class SpanSeries(byte[] attributes, PointValue value, long start
         _exemplars.Add(exemplar.Written.ToArray());
     }
 
-    /// <summary>Writes its data point.</summary>
+    /// <summary>Adds the current value of the series to <paramref name="points"/>.</summary>
     public void Report(MetricPoints points, long now, bool isDelta)
     {
         // Prometheus sees a counter grow only from its first sample on: without a zero it would miss the first spans.
         var zero = value is CountValue ? None : empty;
         if (!_isReported && !isDelta && zero is not null)
         {
-            // In the millisecond of the first value, the zero would displace it.
+            // The zero must be at least a millisecond before the first value, or it would replace that value.
             start = Math.Min(start, Math.Max(0, now - UnixNanoseconds.PerMillisecond));
             points.Add(attributes, zero, start, start);
         }
@@ -52,8 +54,8 @@ internal sealed class SpanSeries(byte[] attributes, PointValue value, long start
     }
 }
 
-/// <summary>The spans of one resource.</summary>
-/// <param name="message">Of the resource.</param>
+/// <summary>The series of one resource.</summary>
+/// <param name="message">The encoded resource.</param>
 internal sealed class ResourceSeries(UInt128 key, byte[] message)
 {
     public UInt128 Key => key;
@@ -65,7 +67,7 @@ internal sealed class ResourceSeries(UInt128 key, byte[] message)
 
     public long LastSeen { get; set; }
 
-    /// <summary>By metric, then by attributes.</summary>
+    /// <summary>The series, indexed by metric and then by the hash of their attributes.</summary>
     public Dictionary<UInt128, SpanSeries>[] Metrics { get; } = [[], [], []];
 
     public int Count => Metrics.Sum(metric => metric.Count);

@@ -7,17 +7,17 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Makes metrics of traces. One caller at a time.</summary>
+/// <summary>Aggregates metrics from traces. Not thread-safe.</summary>
 public interface ITraceMetrics
 {
-    /// <summary>There is nothing to say until more spans come.</summary>
+    /// <summary>Whether there is nothing to report until more spans arrive.</summary>
     bool IsQuiet { get; }
 
-    /// <param name="request">Traces.</param>
+    /// <param name="request">An encoded export request with traces.</param>
     /// <param name="now">Nanoseconds since the Unix epoch, as in <see cref="Collect"/>.</param>
     void Add(ReadOnlySpan<byte> request, long now);
 
-    /// <returns>Requests of metrics, in the order in which they are sent.</returns>
+    /// <returns>Export requests with metrics, in the order in which they must be sent.</returns>
     IReadOnlyList<OtlpMessage> Collect(long now);
 }
 
@@ -29,25 +29,27 @@ public interface ITraceMetricsOptions<in TSelf>
 
     TelemetryOutputOptions Output { get; }
 
-    /// <summary>Whether others count the same in the same way, so that the figures go on.</summary>
+    /// <summary>Whether the other options aggregate in the same way, so that the current values can be kept across a
+    /// reload.</summary>
     bool CountAs(TSelf others);
 
     ITraceMetrics Create();
 }
 
-/// <summary>A connector that counts spans, and reports the figures once an interval.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <summary>A connector that aggregates metrics from spans, and reports them once per interval.</summary>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class TraceMetricsComponent<TOptions>(IComponentHost host)
     : Component<TOptions>(host), ITelemetryReceiver, ILossCounter
     where TOptions : class, ITraceMetricsOptions<TOptions>, new()
 {
-    /// <summary>An interval of 0 means at once, yet a busy node must not repeat all figures with each batch.</summary>
+    /// <summary>The interval to use if 0 is configured. That value means "at once", but a busy node must not report all
+    /// series after each batch.</summary>
     private static readonly TimeSpan IntervalMin = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Signal _seen = new();
     private volatile TOptions _options = new();
-    private ITraceMetrics? _metrics; // guarded
+    private ITraceMetrics? _metrics; // guarded by _gate
 
     string ILossCounter.Source => Id;
 
@@ -55,7 +57,7 @@ public sealed class TraceMetricsComponent<TOptions>(IComponentHost host)
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
 
-    /// <summary>Reports while there is something to say.</summary>
+    /// <summary>Sends a report after each interval, and sleeps while there is nothing to report.</summary>
     public override async Task RunAsync(CancellationToken cancel)
     {
         using var next = new TelemetryFanOut(() => _options.Output);
@@ -108,7 +110,7 @@ public sealed class TraceMetricsComponent<TOptions>(IComponentHost host)
 
         public void Dispose()
         {
-            // Nothing is held.
+            // The inlet has nothing to release.
         }
     }
 }

@@ -3,7 +3,7 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Reads attributes where they stand in a message, allocating nothing.</summary>
+/// <summary>Reads attributes directly from an encoded OTLP message, without allocating.</summary>
 internal static class WireAttributes
 {
     // Random, so that no sender can choose attributes that collide.
@@ -11,7 +11,7 @@ internal static class WireAttributes
     private static readonly ulong OtherSeed = (ulong)Random.Shared.NextInt64();
 
     /// <param name="owner">A resource, a scope, a span or an event.</param>
-    /// <param name="field">That holds its attributes.</param>
+    /// <param name="field">The number of the field that holds the owner's attributes.</param>
     /// <param name="value">An <c>AnyValue</c>.</param>
     public static bool TryFind(
         ReadOnlySpan<byte> owner, int field, ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
@@ -28,7 +28,7 @@ internal static class WireAttributes
         return false;
     }
 
-    /// <returns>Text, bytes or message in a field; empty where there is none.</returns>
+    /// <returns>The content of a string, bytes or message field. Empty if the field is missing.</returns>
     public static ReadOnlySpan<byte> Content(ReadOnlySpan<byte> message, int field)
     {
         var fields = new FieldReader(message);
@@ -37,7 +37,8 @@ internal static class WireAttributes
         return default;
     }
 
-    /// <summary>Stands for the bytes in tables: with 128 bits, no two of the series of a node have the same.</summary>
+    /// <summary>Hashes bytes for use as a table key. With 128 bits, collisions between the series of a node are
+    /// negligible.</summary>
     public static UInt128 KeyOf(ReadOnlySpan<byte> bytes) =>
         new(TableHash.Of(bytes, Seed), TableHash.Of(bytes, OtherSeed));
 }

@@ -2,10 +2,11 @@ using System.Text;
 
 namespace Weir.Routing.Pipeline.Discovery;
 
-/// <summary>Names that are labels elsewhere, as parts of the names of labels here.</summary>
+/// <summary>Converts label names from other systems, such as Docker, for use in Prometheus label names.</summary>
 public static class ForeignNames
 {
-    /// <summary>What Prometheus does to them: anything but letters, digits and underscores is an underscore.</summary>
+    /// <summary>Replaces each character other than an ASCII letter or digit with an underscore, as Prometheus
+    /// does.</summary>
     public static string Sanitise(string name)
     {
         var text = new StringBuilder(name.Length);

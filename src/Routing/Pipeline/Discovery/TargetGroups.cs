@@ -4,10 +4,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Discovery;
 
-/// <summary>
-/// Lists of targets as files and servers give them to Prometheus: <c>[{"targets": ["host:port"], "labels": {…}}]</c>,
-/// in JSON or YAML.
-/// </summary>
+/// <summary>Parses lists of targets in the format of Prometheus' file and HTTP discovery: <c>[{"targets":
+/// ["host:port"], "labels": {…}}]</c>, in JSON or YAML.</summary>
 public static class TargetGroups
 {
     private const string Address = "__address__";
@@ -16,10 +14,10 @@ public static class TargetGroups
 
     private static readonly string[] Keys = ["targets", "labels"];
 
-    /// <summary>Reads a list.</summary>
-    /// <param name="extra">A label of every target that is found: where it comes from.</param>
-    /// <param name="targets">Each with its address and its group's labels; empty when false is returned.</param>
-    /// <param name="problem">What is wrong; empty when true is returned.</param>
+    /// <summary>Parses a list of target groups in JSON.</summary>
+    /// <param name="extra">A label to add to every target, which says where the target comes from.</param>
+    /// <param name="targets">The targets, each with its address and its group's labels. Empty after an error.</param>
+    /// <param name="problem">The error message, or "" on success.</param>
     public static bool TryReadJson(
         string text, (string Name, string Value) extra,
         out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem) =>
@@ -32,7 +30,7 @@ public static class TargetGroups
         TryRead(text, isYaml: true, extra, out targets, out problem, out _);
 
     /// <inheritdoc cref="TryReadJson"/>
-    /// <param name="warning">What was passed over, and what to do; empty: nothing.</param>
+    /// <param name="warning">Describes input that was ignored, and how to fix it. Empty if nothing was ignored.</param>
     public static bool TryRead(
         string text, bool isYaml, (string Name, string Value) extra,
         out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem, out string warning)
@@ -59,7 +57,7 @@ public static class TargetGroups
         var found = new List<IReadOnlyDictionary<string, string>>();
         foreach (var element in ListOf(document, "the document"))
         {
-            if (element is NullValue) continue; // Prometheus passes over empty groups
+            if (element is NullValue) continue; // Prometheus skips empty groups
             if (element is not ObjectValue group) throw Wrong("a group", "object", element);
             var labels = LabelsOf(group);
             var targets = ListOf(group.TryGet("targets", out var given) ? given : null, "\"targets\"");
@@ -104,7 +102,7 @@ public static class TargetGroups
         _ => throw Wrong(what, "list", value),
     };
 
-    // People write numbers and truth values where a text is meant, and nothing for an empty one.
+    // Users often write a number or a boolean where a string is expected, and null for an empty string.
     private static string TextOf(Value value, string what) => value switch
     {
         StringValue text => text.Text,

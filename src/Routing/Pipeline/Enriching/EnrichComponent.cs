@@ -42,10 +42,8 @@ public sealed record EnrichExports
     public required ILogsReceiver Receiver { get; init; }
 }
 
-/// <summary>
-/// Component <c>loki.enrich</c>: entries whose label is equal to that of a target get the target's labels, on the loop
-/// of whoever sends. Entries without a target go on as they are.
-/// </summary>
+/// <summary>Component <c>loki.enrich</c>: adds a target's labels to the entries whose match label equals that of the
+/// target. Other entries pass unchanged. It runs on the sender's loop.</summary>
 public sealed class EnrichComponent(IComponentHost host) : Component<EnrichOptions>(host), ILogsReceiver
 {
     private EnrichTable _table = new(new EnrichOptions());

@@ -3,11 +3,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Enriching;
 
-/// <summary>One source's way through a <c>loki.enrich</c>.</summary>
-/// <param name="table">Read once a batch; with a changed one, what is remembered is forgotten.</param>
+/// <summary>The inlet of one source into a <c>loki.enrich</c>.</summary>
+/// <param name="table">Called once per batch. If the table has changed, the cached results are cleared.</param>
 internal sealed class EnrichInlet(Func<EnrichTable> table, LabelSets sets, ILogsInlet next) : ILogsInlet
 {
-    // Label sets of one source; when there are more, all are worked out anew.
+    // The maximum number of cached label sets per source. Above it, the cache is cleared.
     private const int KnownMax = 10_000;
 
     private readonly LabelSetCache<LabelSet> _known = new(KnownMax);

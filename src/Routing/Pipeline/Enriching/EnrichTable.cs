@@ -3,11 +3,13 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Routing.Pipeline.Enriching;
 
-/// <summary>The labels of targets by the values that entries or samples are matched with. Immutable.</summary>
-/// <remarks>Of targets with the same values, the last one counts; those that lack one match nothing.</remarks>
+/// <summary>An immutable lookup table from the values of the match labels to the target labels that are
+/// copied.</summary>
+/// <remarks>If several targets have the same values, the last one wins. A target that lacks a match label matches
+/// nothing.</remarks>
 internal sealed class EnrichTable
 {
-    /// <summary>Between the values of a key. It is no character of a text.</summary>
+    /// <summary>Separates the values in a key. U+FFFF is a noncharacter, which does not occur in normal text.</summary>
     private const char Separator = '\uFFFF';
 
     private readonly Dictionary<string, Label[]> _targets = new(StringComparer.Ordinal);
@@ -19,7 +21,7 @@ internal sealed class EnrichTable
     {
     }
 
-    /// <remarks>An empty value of a target takes the label away.</remarks>
+    /// <remarks>An empty value of a target removes that label from the sample.</remarks>
     public EnrichTable(SampleEnrichOptions options)
         : this(
             options.Targets,
@@ -29,7 +31,8 @@ internal sealed class EnrichTable
     {
     }
 
-    /// <param name="matches">Labels of a target, each with the label that it is compared with.</param>
+    /// <param name="matches">Pairs of a target's label and the label of the entry or sample that it is compared
+    /// with.</param>
     private EnrichTable(
         IReadOnlyList<IReadOnlyDictionary<string, string>> targets, KeyValuePair<string, string>[] matches,
         IReadOnlyList<string> wanted, bool copiesEmpty)

@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Enriching;
 
-/// <summary>Component <c>prometheus.enrich</c>: samples whose labels are equal to those of a target get the target's
-/// labels, on the loop of whoever sends. Other samples go on as they are.</summary>
+/// <summary>Component <c>prometheus.enrich</c>: adds a target's labels to the samples whose match labels equal those of
+/// the target. Other samples pass unchanged. It runs on the sender's loop.</summary>
 internal sealed class SampleEnrichComponent(IComponentHost host)
     : Component<SampleEnrichOptions>(host), ISamplesReceiver
 {
@@ -36,10 +36,10 @@ internal sealed class SampleEnrichComponent(IComponentHost host)
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>One source's way through the component.</summary>
+    /// <summary>The inlet of one source into this component.</summary>
     private sealed class Inlet(SampleEnrichComponent owner, SamplesFanOut next) : ISamplesInlet
     {
-        // Series of one source; when there are more, all are worked out anew.
+        // The maximum number of cached series per source. Above it, the cache is cleared.
         private const int KnownMax = 100_000;
 
         private readonly LabelSetTable<LabelSet> _known = new();

@@ -26,7 +26,8 @@ public sealed record SampleEnrichOptions : IValidated
     [Argument("target_match_label")]
     public string TargetMatchLabel { get; init; } = "";
 
-    /// <summary>Label of the sample that it is compared with. When it is empty, the one with the same name.</summary>
+    /// <summary>Label of the sample that is compared with <c>target_match_label</c>. When it is empty, the label with
+    /// the same name.</summary>
     [Argument("metrics_match_label")]
     public string MetricsMatchLabel { get; init; } = "";
 

@@ -2,8 +2,8 @@ using System.Text;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Writes a text in another case. Snake and camel case know the letters of ASCII alone, as the
-/// collector's do.</summary>
+/// <summary>Converts a text to another letter case. Snake and camel case only recognize ASCII letters, as in the
+/// OpenTelemetry Collector.</summary>
 internal static class OttlCases
 {
     public static string Convert(string text, string to) => to switch
@@ -30,7 +30,8 @@ internal static class OttlCases
         return snake.ToString();
     }
 
-    /// <summary>Digits are a word. Of several capitals the last begins one, where small letters follow.</summary>
+    /// <summary>Whether a character begins a new word. A run of digits is a word. In a run of capitals, the last one
+    /// begins a word if lower-case letters follow.</summary>
     private static bool BeginsWord(char before, char letter, char after)
     {
         if (!char.IsAsciiLetterOrDigit(before) || !char.IsAsciiLetterOrDigit(letter)) return false;

@@ -2,7 +2,7 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Names that stand for numbers.</summary>
+/// <summary>The enum symbols of OTTL, such as <c>SPAN_KIND_SERVER</c>, with their numeric values.</summary>
 internal static class OttlConstants
 {
     public static IReadOnlyDictionary<string, long> All { get; } = Make();

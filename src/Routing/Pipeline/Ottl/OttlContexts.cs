@@ -2,8 +2,8 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>How contexts are named, and which is in which.</summary>
-/// <remarks>Of two contexts of one signal the inner one is the greater.</remarks>
+/// <summary>The names of OTTL contexts, and how the contexts are nested.</summary>
+/// <remarks>Among the contexts of one signal, an inner context has a greater enum value.</remarks>
 internal static class OttlContexts
 {
     private static readonly Dictionary<string, OttlContext> Named = new(
@@ -34,8 +34,9 @@ internal static class OttlContexts
         _ => false,
     };
 
-    /// <summary>The innermost context of the signal that the paths and functions of a text need.</summary>
-    /// <param name="ofBarePaths">That of paths that name none, and of a text without paths.</param>
+    /// <summary>Returns the innermost context of the signal that the paths and functions in a statement need.</summary>
+    /// <param name="ofBarePaths">The context for paths without a context prefix, and for a statement without
+    /// paths.</param>
     public static OttlContext Infer(string text, OtlpSignal signal, OttlContext ofBarePaths)
     {
         List<OttlToken> tokens;
@@ -45,7 +46,7 @@ internal static class OttlContexts
         }
         catch (OttlException)
         {
-            return ofBarePaths; // the parser says what is wrong
+            return ofBarePaths; // the parser reports the error later
         }
 
         var own = Of(signal);

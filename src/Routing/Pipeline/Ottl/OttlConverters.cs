@@ -5,7 +5,8 @@ using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>The functions that make values. Here are those that ask for a type or change it.</summary>
+/// <summary>The table of all OTTL converters, the functions that return values. The converters that test or change a
+/// type are defined here.</summary>
 internal static class OttlConverters
 {
     private const int ParentField = 4; // of a span
@@ -45,7 +46,8 @@ internal static class OttlConverters
 
     private static OttlFunction OfAny(Func<object?, object?> call) => Of(Any("target|value"), call);
 
-    /// <summary>Takes a text as UTF-8, and numbers with their highest byte first.</summary>
+    /// <summary>A parameter that converts its argument to bytes: a string to UTF-8, and a number to
+    /// big-endian.</summary>
     private static OttlParameter Bytes(Func<byte[], object> read) => new("target", value => value switch
     {
         null => read([]),
@@ -95,7 +97,7 @@ internal static class OttlConverters
         _ => OttlValues.Expected("a string or a number", value),
     };
 
-    /// <summary>A text that is no integer gives nil, and no fault.</summary>
+    /// <summary>Implements <c>Int</c>. A string that is not an integer gives nil instead of a fault.</summary>
     private static object? ToInteger(object? value) => value switch
     {
         null or long => value,

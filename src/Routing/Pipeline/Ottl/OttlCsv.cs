@@ -3,9 +3,9 @@ using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary><c>ParseCSV</c>: the fields of one row, under the names of a header.</summary>
-/// <param name="row">A line break in it belongs to its field, with or without quotes.</param>
-/// <param name="isLazy">A quote may stand anywhere in a field, and need not close.</param>
+/// <summary>Implements <c>ParseCSV</c>, which maps the names in a header to the fields of one row.</summary>
+/// <param name="row">The row. A line break in it belongs to its field, with or without quotes.</param>
+/// <param name="isLazy">Whether quotes may appear anywhere in a field, and need not be closed.</param>
 internal sealed class OttlCsv(string row, string delimiter, bool isLazy)
 {
     private readonly StringBuilder _field = new();
@@ -40,7 +40,7 @@ internal sealed class OttlCsv(string row, string delimiter, bool isLazy)
         return map;
     }
 
-    /// <returns>Null where a quote is wrong.</returns>
+    /// <returns>Null if a quote is misplaced.</returns>
     private List<string>? ReadFields()
     {
         var fields = new List<string>();
@@ -81,7 +81,7 @@ internal sealed class OttlCsv(string row, string delimiter, bool isLazy)
             var letter = row[_at++];
             if (letter == '"')
             {
-                if (_at < row.Length && row[_at] == '"') _at++; // two stand for one
+                if (_at < row.Length && row[_at] == '"') _at++; // a doubled quote is one literal quote
                 else if (IsAtEndOfField) return true;
                 else if (!isLazy) return false;
             }

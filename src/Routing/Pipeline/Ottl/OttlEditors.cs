@@ -5,7 +5,7 @@ using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>The functions that change records.</summary>
+/// <summary>The table of all OTTL editors, the functions that change records.</summary>
 internal static class OttlEditors
 {
     public static IReadOnlyDictionary<string, OttlFunction> All { get; } =
@@ -44,7 +44,7 @@ internal static class OttlEditors
     };
 
     /// <summary>Changes the strings among the values of a map.</summary>
-    /// <param name="change">Gives another string or a fault; null where it stays.</param>
+    /// <param name="change">Returns the new string or a fault, or null to keep the value.</param>
     /// <returns>The new map, or the first fault; null where nothing changes.</returns>
     public static object? ChangeTexts(object? target, Func<string, object?> change)
     {
@@ -82,7 +82,7 @@ internal static class OttlEditors
         return (List<object?>)[.. list[..(int)start], .. list[(int)end..]];
     }
 
-    /// <returns>Null where all stay.</returns>
+    /// <returns>A map with only the wanted keys, or null if all keys are kept.</returns>
     private static Dictionary<string, object?>? Keep(object? target, Func<string, bool> isWanted)
     {
         var map = (Dictionary<string, object?>)target!;
@@ -105,13 +105,14 @@ internal static class OttlEditors
         return Keep(values[0], key => first.Contains(key) || room-- > 0);
     }
 
-    /// <summary>The limit counts bytes.</summary>
+    /// <summary>Implements <c>truncate_all</c>. The limit is in bytes.</summary>
     private static object? Truncate(object?[] values) => ChangeTexts(values[0], text =>
     {
         var limit = (long)values[1]!;
         if (Encoding.UTF8.GetByteCount(text) <= limit) return null;
         var bytes = Encoding.UTF8.GetBytes(text);
-        while (values[2] is true && limit > 0 && bytes[limit] is >= 0x80 and < 0xC0) limit--; // within a character
+        // do not split a character
+        while (values[2] is true && limit > 0 && bytes[limit] is >= 0x80 and < 0xC0) limit--;
         return Encoding.UTF8.GetString(bytes, 0, (int)limit);
     });
 }

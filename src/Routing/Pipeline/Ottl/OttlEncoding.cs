@@ -41,7 +41,7 @@ internal static class OttlEncoding
         _ => OttlValues.Expected("a string or bytes", value),
     };
 
-    /// <returns>What makes UTF-8 of bytes, or a fault.</returns>
+    /// <returns>A function that decodes bytes to UTF-8, or a fault if the encoding is unknown.</returns>
     private static object FindDecoder(string name)
     {
         if (Base64Variants.Contains(name)) return (byte[] bytes) => FromBase64(Encoding.UTF8.GetString(bytes));
@@ -61,7 +61,7 @@ internal static class OttlEncoding
         }
     }
 
-    /// <summary>Takes all of its variants, with and without padding.</summary>
+    /// <summary>Decodes all variants of base64, with or without padding.</summary>
     private static object FromBase64(string text)
     {
         var plain = text.ReplaceLineEndings("").TrimEnd('=').Replace('-', '+').Replace('_', '/');

@@ -1,17 +1,19 @@
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Makes the nodes of operators, lists and maps. A chain is one node with a loop, so that a long one needs no
-/// deep stack.</summary>
+/// <summary>Creates the nodes for operators, lists and maps. A chain of operators becomes one node with a loop, so that
+/// a long chain needs no deep stack.</summary>
 internal static class OttlExpressions
 {
-    /// <summary>A node that gives a bool or a fault. A path holds where it is <c>true</c>.</summary>
+    /// <summary>Wraps a node so that it returns a bool or a fault. A path counts as true only if its value is
+    /// <c>true</c>.</summary>
     public static OttlNode Truth(OttlNode node) => node.CanSet
         ? new OttlNode(node.Then(value => value is true).Get)
         : node.Then(value => value is bool ? value : OttlValues.Expected("a boolean", value));
 
     public static OttlNode Not(OttlNode truth) => truth.Then(value => value is false);
 
-    /// <param name="decisive">The value that ends it: true for <c>or</c>, false for <c>and</c>.</param>
+    /// <param name="decisive">The value that short-circuits the evaluation: true for <c>or</c>, false for
+    /// <c>and</c>.</param>
     public static OttlNode Junction(List<OttlNode> truths, bool decisive) => new(record =>
     {
         object? value = null;

@@ -2,18 +2,19 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>A field that paths name.</summary>
-/// <param name="Number">On the wire.</param>
-/// <param name="Within">The message that has it, inside that of the context; 0: the context's own.</param>
+/// <summary>An OTLP field that an OTTL path can refer to.</summary>
+/// <param name="Number">The protobuf field number.</param>
+/// <param name="Within">The number of the nested message that contains the field, or 0 if the field is directly in the
+/// context's message.</param>
 internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
 {
     public const int Gauge = 5; // of a metric
-    public const int Sum = 7; // likewise
+    public const int Sum = 7; // of a metric
 
     /// <summary>For <see cref="Within"/>: the message that holds a metric's points.</summary>
     public const int OfPoints = -1;
 
-    /// <summary>Likewise: the message that holds the resource or scope, and its records.</summary>
+    /// <summary>For <see cref="Within"/>: the message that groups a resource or scope with its records.</summary>
     public const int OfRecords = -2;
 
     private const int Histogram = 9;
@@ -22,10 +23,12 @@ internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
 
     private static readonly int[] PointsFields = [Gauge, Sum, Histogram, ExponentialHistogram, Summary];
 
-    /// <summary>In place of <see cref="Number"/>, where it depends on the kind of metric.</summary>
+    /// <summary>The field number for each kind of metric. It replaces <see cref="Number"/> if the number depends on the
+    /// kind.</summary>
     public int[]? NumbersByKind { get; init; }
 
-    /// <summary>The field that goes when this one is written: a point has one value.</summary>
+    /// <summary>The field that is cleared when this one is written, because a point has either an integer or a double
+    /// value. 0 if there is none.</summary>
     public int Replaces { get; init; }
 
     public static OttlField? Find(OttlContext context, string name) =>
@@ -45,7 +48,7 @@ internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
     public OtlpAttributes AttributesOf(OttlRecord record, OttlContext context) =>
         new(record.Of(context), NumberIn(record));
 
-    /// <returns>Null where this kind of metric has no such field.</returns>
+    /// <returns>Null if this kind of metric has no such field.</returns>
     public object? Get(OttlRecord record, OttlContext context)
     {
         if (Form == OttlForm.MetricType) return (long)Array.IndexOf(PointsFields, record.PointsField) + 1;
@@ -53,7 +56,7 @@ internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
         return number == 0 ? null : OttlForms.Read(Form, OwnerIn(record, context) ?? new OtlpMessage(), number);
     }
 
-    /// <returns>Why nothing was written; null where it was.</returns>
+    /// <returns>The reason why nothing was written, or null on success.</returns>
     public OttlFault? Set(OttlRecord record, OttlContext context, object? value)
     {
         var number = NumberIn(record);
@@ -65,7 +68,7 @@ internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
         return fault;
     }
 
-    /// <summary>To statements an id that is not set has its full length, of zeros.</summary>
+    /// <summary>Replaces an unset id with zeros of its full length, which is how statements see it.</summary>
     public object? Filled(object? id) => id is byte[] { Length: 0 } ? new byte[OttlForms.IdBytes(Form)] : id;
 
     private int NumberIn(OttlRecord record) => NumbersByKind is null ? Number

@@ -123,7 +123,8 @@ internal static class OttlFields
         _ => OfDataPoint,
     };
 
-    /// <param name="numbers">In a gauge, a sum, a histogram, an exponential one and a summary; 0: it has none.</param>
+    /// <param name="numbers">The field's number in a gauge, a sum, a histogram, an exponential histogram and a summary.
+    /// 0 if that kind has no such field.</param>
     private static OttlField ByKind(OttlForm form, int[] numbers, int within = 0) =>
         new(form, 0, within) { NumbersByKind = numbers };
 }

@@ -2,9 +2,11 @@ using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary><c>flatten</c>: what is in maps and lists moves up, under keys such as <c>a.b.0</c>.</summary>
-/// <param name="depthMax">How many maps and lists within each other are opened.</param>
-/// <param name="numbersConflicts">A key that is taken gets a number. Otherwise the last value counts.</param>
+/// <summary>Implements <c>flatten</c>, which moves the values in nested maps and lists to the top level, under keys
+/// such as <c>a.b.0</c>.</summary>
+/// <param name="depthMax">How many levels of nested maps and lists are flattened.</param>
+/// <param name="numbersConflicts">Whether a key that is already taken gets a numeric suffix. Otherwise the last value
+/// wins.</param>
 internal sealed class OttlFlattening(long depthMax, bool numbersConflicts)
 {
     private readonly Dictionary<string, object?> _flat = OttlValues.NewMap();
@@ -33,7 +35,8 @@ internal sealed class OttlFlattening(long depthMax, bool numbersConflicts)
         else Put(key, value);
     }
 
-    /// <summary>Where conflicts are numbered, plain elements count as conflicts: <c>l</c>, <c>l.0</c>, ….</summary>
+    /// <summary>Flattens a list. If conflicts are numbered, its scalar elements count as conflicts, and get the keys
+    /// <c>l</c>, <c>l.0</c>, and so on.</summary>
     private void AddList(string key, List<object?> list, long depth)
     {
         for (var i = 0; i < list.Count; i++)

@@ -3,7 +3,8 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary><c>Format</c>: as Go formats; what does not fit shows in the text.</summary>
+/// <summary>Implements <c>Format</c> like Go's <c>fmt.Sprintf</c>. A mismatch between verbs and values appears in the
+/// result.</summary>
 internal static class OttlFormat
 {
     public static OttlFunction Function => OttlFunction.Of<string, List<object?>>(
@@ -32,7 +33,8 @@ internal static class OttlFormat
         _ => OttlJson.AsText(value),
     };
 
-    /// <summary>Does what templates have no need of: indexes such as <c>%[2]s</c>, bytes, and nil.</summary>
+    /// <summary>Handles the features that the formatter for templates lacks: argument indexes such as <c>%[2]s</c>,
+    /// bytes, and nil.</summary>
     /// <returns>A format without indexes, and a value for each of its verbs.</returns>
     private static (string Format, List<object?> Values) Arrange(string format, List<object?> values)
     {
@@ -64,7 +66,7 @@ internal static class OttlFormat
             plain.Append(letter);
         }
 
-        // Without indexes, values that no verb takes show in the text.
+        // Without indexes, surplus values are passed on, so that they are reported in the result.
         if (plain.Length == format.Length) ordered.AddRange(values.Skip(ordered.Count));
         return (plain.ToString(), ordered);
     }

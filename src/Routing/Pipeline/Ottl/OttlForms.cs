@@ -9,13 +9,13 @@ internal enum OttlForm : byte
 {
     Text,
 
-    /// <summary>The number of a name, such as a severity.</summary>
+    /// <summary>The numeric value of an enum, such as a severity.</summary>
     Integer,
 
-    /// <summary>Of 32 bits, without a sign.</summary>
+    /// <summary>An unsigned 32-bit integer.</summary>
     Count,
 
-    /// <summary>Of 32 bits, with a sign.</summary>
+    /// <summary>A signed 32-bit integer.</summary>
     Signed,
     Fixed32,
     Fixed64,
@@ -25,30 +25,30 @@ internal enum OttlForm : byte
     TraceId,
     SpanId,
 
-    /// <summary>In hexadecimal, as the next.</summary>
+    /// <summary>A trace id as hexadecimal text.</summary>
     TraceIdText,
     SpanIdText,
 
-    /// <summary>Any value.</summary>
+    /// <summary>An <c>AnyValue</c>.</summary>
     Value,
 
-    /// <summary>Any value, as text.</summary>
+    /// <summary>An <c>AnyValue</c> as text.</summary>
     ValueText,
     Attributes,
 
-    /// <summary>Of a metric: which kind of points it has.</summary>
+    /// <summary>The type of a metric, which is the kind of points that it has.</summary>
     MetricType,
 
-    /// <summary>Of a span, by name: <c>Server</c>.</summary>
+    /// <summary>The kind of a span as a name such as <c>Server</c>.</summary>
     KindText,
 
-    /// <summary>Likewise: <c>SPAN_KIND_SERVER</c>.</summary>
+    /// <summary>The kind of a span as a name such as <c>SPAN_KIND_SERVER</c>.</summary>
     KindConstant,
 
     /// <summary>See <see cref="OttlParts"/>.</summary>
     Parts,
 
-    /// <summary>A list of numbers, as the next two.</summary>
+    /// <summary>A list of numbers. The next two forms are lists too.</summary>
     Varints,
     Fixed64s,
     Doubles,
@@ -85,7 +85,7 @@ internal static class OttlForms
         _ => OtlpValue.Read(owner.Message(field)),
     };
 
-    /// <returns>Why nothing was written; null where it was.</returns>
+    /// <returns>The reason why nothing was written, or null on success.</returns>
     public static OttlFault? Write(OttlForm form, OtlpMessage owner, int field, object? value)
     {
         switch (form, value)
@@ -120,7 +120,8 @@ internal static class OttlForms
                 if (value is not OttlFault) owner.SetMessage(field, OtlpValue.Write(value));
                 return value as OttlFault;
             case (OttlForm.Attributes, Dictionary<string, object?>):
-                value = OttlValues.ToStored(value, -OttlValues.MessagesOfMap); // the record has the pairs itself
+                // attributes are not wrapped in a map message
+                value = OttlValues.ToStored(value, -OttlValues.MessagesOfMap);
                 if (value is Dictionary<string, object?> map) new OtlpAttributes(owner, field).Replace(map);
                 return value as OttlFault;
             default: return new OttlFault($"the field cannot be set to this value ({OttlValues.NameOf(value)})");
@@ -132,7 +133,7 @@ internal static class OttlForms
     private static string[] KindsOf(OttlForm form) =>
         form == OttlForm.KindText ? SpanWords.Kinds : SpanWords.KindConstants;
 
-    /// <summary>An id of zeros is none.</summary>
+    /// <summary>Writes an id, or clears the field if the id is all zeros.</summary>
     private static void WriteId(OtlpMessage owner, int field, byte[] id)
     {
         if (id.AsSpan().ContainsAnyExcept((byte)0)) owner.SetBytes(field, id);

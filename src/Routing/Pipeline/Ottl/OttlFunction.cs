@@ -10,27 +10,29 @@ internal sealed class OttlTable() : Dictionary<string, OttlFunction>(StringCompa
 }
 
 /// <summary>A function of OTTL.</summary>
-/// <param name="Call">Gives the value, or an <see cref="OttlFault"/>; of an editor nothing else counts.</param>
+/// <param name="Call">Returns the value or an <see cref="OttlFault"/>. For an editor, only a fault is used.</param>
 internal sealed record OttlFunction(OttlParameter[] Parameters, Func<OttlRecord, OttlNode[], object?> Call)
 {
-    /// <summary>Its value depends on its arguments alone.</summary>
+    /// <summary>Whether the result depends only on the arguments.</summary>
     public bool IsPure { get; private init; }
 
-    /// <summary>It gives bytes. They are a text to all but those who ask for bytes.</summary>
+    /// <summary>Whether the function returns bytes. They are converted to a string, except for parameters that ask for
+    /// bytes.</summary>
     public bool IsBinary { get; init; }
 
-    /// <summary>Where it can be used, the outermost first; null: everywhere.</summary>
+    /// <summary>The contexts in which the function can be used, outermost first. Null for all contexts.</summary>
     public OttlContext[]? Contexts { get; init; }
 
-    /// <summary>Says what cannot be right with the arguments together, whatever the records are; null where nothing
-    /// is.</summary>
+    /// <summary>Checks the combination of arguments when the statement is parsed. Returns an error message, or null if
+    /// they are valid.</summary>
     public Func<OttlNode[], string?>? Verify { get; init; }
 
-    /// <summary>A function of the values of its arguments, as its parameters take them.</summary>
+    /// <summary>Creates a pure function, which gets the values of its arguments as converted by its
+    /// parameters.</summary>
     public static OttlFunction Of(OttlParameter[] parameters, Func<object?[], object?> call) =>
         OfRecord(parameters, (_, values) => call(values)) with { IsPure = true };
 
-    /// <summary>Likewise, of one.</summary>
+    /// <summary>Creates a pure function with one parameter.</summary>
     public static OttlFunction Of<T>(OttlParameter parameter, Func<T, object?> call) => new(
         [parameter],
         (record, arguments) => arguments[0].Get(record) switch { OttlFault fault => fault, var one => call((T)one!) })
@@ -38,11 +40,11 @@ internal sealed record OttlFunction(OttlParameter[] Parameters, Func<OttlRecord,
         IsPure = true,
     };
 
-    /// <summary>Likewise, of two.</summary>
+    /// <summary>Creates a pure function with two parameters.</summary>
     public static OttlFunction Of<T1, T2>(OttlParameter first, OttlParameter second, Func<T1, T2, object?> call) =>
         Of([first, second], values => call((T1)values[0]!, (T2)values[1]!));
 
-    /// <summary>A function that also looks at the record, or at the clock.</summary>
+    /// <summary>Creates a function that also has access to the record and the clock.</summary>
     public static OttlFunction OfRecord(OttlParameter[] parameters, Func<OttlRecord, object?[], object?> call) => new(
         parameters, (record, arguments) =>
         {
@@ -53,7 +55,7 @@ internal sealed record OttlFunction(OttlParameter[] Parameters, Func<OttlRecord,
         });
 
     /// <summary>An editor that writes to its first argument.</summary>
-    /// <param name="change">Gives the new value or a fault; null where nothing changes.</param>
+    /// <param name="change">Returns the new value or a fault, or null if nothing changes.</param>
     public static OttlFunction Editor(OttlParameter[] parameters, Func<object?[], object?> change)
     {
         var call = Of(parameters, change).Call;
@@ -61,11 +63,12 @@ internal sealed record OttlFunction(OttlParameter[] Parameters, Func<OttlRecord,
             (record, arguments) => Write(record, arguments[0], call(record, arguments)));
     }
 
-    /// <summary>What has no value writes nothing.</summary>
+    /// <summary>Writes a value to a target. For nil or a fault, nothing is written, and the fault is
+    /// returned.</summary>
     public static OttlFault? Write(OttlRecord record, OttlNode target, object? value) =>
         value is null or OttlFault ? (OttlFault?)value : target.Set(record, value);
 
-    /// <summary>The node of a call.</summary>
+    /// <summary>Creates the node for a call of this function.</summary>
     public OttlNode Apply(OttlNode[] arguments)
     {
         var call = new OttlNode(record => Call(record, arguments));

@@ -2,13 +2,13 @@ using System.Text;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Globs, which some functions take where others take regular expressions.</summary>
+/// <summary>Converts globs to regular expressions, for the functions that take globs.</summary>
 internal static class OttlGlob
 {
     /// <param name="glob"><c>*</c> stands for any text, <c>?</c> for one character, <c>[a-c]</c> for one of a set,
     /// <c>[!a-c]</c> for one that is not in it, <c>{a,b}</c> for one of several texts.</param>
-    /// <param name="stopsAtDots">Of the wildcards, only <c>**</c> matches a dot.</param>
-    /// <returns>A regular expression that must match the whole text. It is wrong where the glob is.</returns>
+    /// <param name="stopsAtDots">If set, <c>*</c> and <c>?</c> do not match a dot, and only <c>**</c> does.</param>
+    /// <returns>A regular expression that must match the whole text. It is invalid if the glob is invalid.</returns>
     public static string ToRegex(string glob, bool stopsAtDots = false)
     {
         var regex = new StringBuilder();

@@ -4,10 +4,11 @@ using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary><c>ExtractGrokPatterns</c>: the parts of a text that a pattern names.</summary>
+/// <summary>Implements <c>ExtractGrokPatterns</c>, which returns the parts of a text that a Grok pattern
+/// captures.</summary>
 internal static class OttlGrok
 {
-    // Patterns may come out of records: their number is bounded.
+    // Patterns can come from records, so the cache needs a limit.
     private const int PatternsMax = 1000;
 
     private static readonly ConcurrentDictionary<(string Pattern, string Definitions, bool NamedOnly), Compiled> Known =

@@ -4,13 +4,13 @@ using System.Text.Json;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>JSON as the collector reads and writes it: every number is a float, and keys are written in their
-/// order.</summary>
+/// <summary>Reads and writes JSON as the OpenTelemetry Collector does: numbers are read as floats, and keys are written
+/// in sorted order.</summary>
 internal static class OttlJson
 {
-    private const int EscapeLength = 4; // digits behind \u
+    private const int EscapeLength = 4; // hex digits after \u
 
-    /// <summary>Deeper JSON fits into no record.</summary>
+    /// <summary>Limits the nesting depth, because deeper JSON could not be stored in a record.</summary>
     private static readonly JsonReaderOptions Options =
         new() { MaxDepth = OttlValues.MessagesMax / OttlValues.MessagesOfMap };
 
@@ -23,7 +23,7 @@ internal static class OttlJson
     /// <inheritdoc cref="Parse(string)"/>
     public static object? Parse(string text, bool keepsIntegers)
     {
-        // Most that is none shows it at once; an exception costs as much as a hundred records.
+        // This check rejects most text that is not JSON. An exception would cost as much as a hundred records.
         if (text.AsSpan().Trim() is not (['{', .., '}'] or ['[', .., ']'])) return NoJson;
         try
         {
@@ -38,8 +38,8 @@ internal static class OttlJson
         }
     }
 
-    /// <summary>A value for the functions that take any as a text: <c>String</c>, <c>Concat</c>,
-    /// <c>IsMatch</c>.</summary>
+    /// <summary>Converts a value to text for the functions that accept any type as a string: <c>String</c>,
+    /// <c>Concat</c> and <c>IsMatch</c>.</summary>
     /// <returns>Null for nil.</returns>
     public static string? ToText(object? value) => value switch
     {
@@ -49,7 +49,7 @@ internal static class OttlJson
         _ => Append(new StringBuilder(), value, escapesHtml: true).ToString(),
     };
 
-    /// <summary>A value of a record as a text: <c>body.string</c>.</summary>
+    /// <summary>Converts a value of a record to text, as for <c>body.string</c>.</summary>
     public static string AsText(object? value) => value is null or string or byte[] or double
         ? OttlText.Of(value) : Append(new StringBuilder(), value, escapesHtml: false).ToString();
 
@@ -82,8 +82,8 @@ internal static class OttlJson
         }
     }
 
-    /// <summary>The reader's own method throws at half a character, <c>\ud83d</c>, which a line has that was cut.
-    /// Here it becomes U+FFFD when it is stored.</summary>
+    /// <summary>Unescapes a JSON string. The reader's own method throws on an unpaired surrogate such as <c>\ud83d</c>,
+    /// which occurs in truncated lines. Here it is kept, and becomes U+FFFD when it is stored.</summary>
     private static string ReadText(ref Utf8JsonReader reader)
     {
         var written = Encoding.UTF8.GetString(reader.ValueSpan);

@@ -1,27 +1,28 @@
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Keys that go into maps and lists: <c>["a"][0]</c>.</summary>
+/// <summary>Creates the nodes that index into maps and lists, as in <c>["a"][0]</c>.</summary>
 internal static class OttlKeys
 {
-    /// <summary>A list that does not exist is made as long as an index needs. Indexes may come out of
-    /// records.</summary>
+    /// <summary>Writing to an index of a missing list creates a list of the necessary length. This limits that length,
+    /// because indexes can come from records.</summary>
     private const int NewElementsMax = 1000;
 
     private static readonly OttlFault OutOfRange = new("the index is out of range");
 
-    /// <summary>Of a path: a key that its map does not have gives nil.</summary>
+    /// <summary>Indexes into a path. A key that the map does not have gives nil.</summary>
     public static OttlNode OfPath(OttlNode root, OttlNode[] keys) => keys.Length == 0 ? root : new OttlNode(
         record => Get(record, root.Get(record), keys, ofMissing: null),
         (record, value) => OttlFunction.Write(record, root, With(record, root.Get(record), keys, value)));
 
-    /// <summary>Of a converter's value: such a key is a fault.</summary>
+    /// <summary>Indexes into a converter's result. A key that the map does not have is a fault.</summary>
     public static OttlNode OfValue(OttlNode root, OttlNode[] keys)
     {
         var missing = new OttlFault("the map has no such key");
         return keys.Length == 0 ? root : new OttlNode(record => Get(record, root.Get(record), keys, missing));
     }
 
-    /// <summary>Of a map whose entries are read and written one by one, without the others.</summary>
+    /// <summary>Indexes into a map whose entries can be read and written individually, without decoding the whole
+    /// map.</summary>
     public static OttlNode OfEntry(
         OttlNode[] keys, Func<OttlRecord, string, object?> get, Func<OttlRecord, string, object?, OttlFault?> set) =>
         new(
@@ -58,7 +59,7 @@ internal static class OttlKeys
         return value;
     }
 
-    /// <returns>A copy of the container that has the value, or a fault.</returns>
+    /// <returns>A copy of the container with the value set at the keys, or a fault.</returns>
     private static object? With(OttlRecord record, object? container, ReadOnlySpan<OttlNode> keys, object? value)
     {
         if (keys.IsEmpty) return value;

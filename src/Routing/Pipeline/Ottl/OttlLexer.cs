@@ -13,8 +13,8 @@ internal enum OttlTokenKind : byte
     Sign,
 }
 
-/// <param name="Text">Of a name or sign.</param>
-/// <param name="At">Its offset.</param>
+/// <param name="Text">The text of a name or a sign.</param>
+/// <param name="At">The offset of the token in the statement.</param>
 internal readonly record struct OttlToken(OttlTokenKind Kind, string Text, object? Value, int At)
 {
     public bool IsSign(string sign) => Kind == OttlTokenKind.Sign && Text == sign;
@@ -28,7 +28,8 @@ internal sealed class OttlLexer(string text)
 
     private int _at;
 
-    /// <exception cref="OttlException">A character that begins nothing, a quote that does not close.</exception>
+    /// <exception cref="OttlException">The text has an unexpected character, an unterminated string or an invalid
+    /// number.</exception>
     public List<OttlToken> Read()
     {
         var tokens = new List<OttlToken>();
@@ -85,8 +86,8 @@ internal sealed class OttlLexer(string text)
         return value.ToString();
     }
 
-    /// <summary>As in Go. Patterns are often written with one backslash where two are due: <c>\d</c>, <c>\b</c> and
-    /// others that mean nothing in a string stay as they are.</summary>
+    /// <summary>Reads an escape sequence as in Go. Patterns are often written with one backslash instead of two, so
+    /// <c>\d</c>, <c>\b</c> and unknown escapes are kept unchanged.</summary>
     private string ReadEscape()
     {
         var escaped = text[_at + 1];

@@ -5,7 +5,7 @@ using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>The functions that look into lists and maps.</summary>
+/// <summary>The OTTL converters that work on lists and maps.</summary>
 internal static class OttlListFunctions
 {
     private static readonly Comparer<object?> NumberOrder = Comparer<object?>.Create((left, right) =>
@@ -31,7 +31,8 @@ internal static class OttlListFunctions
         ["Values"] = Of<Dictionary<string, object?>>(Map("target"), map => new List<object?>(map.Values)),
     };
 
-    /// <summary>What stands behind the first value is not looked at, so it cannot fail.</summary>
+    /// <summary>Returns the first value that is not nil. Later elements of a literal list are not evaluated, so they
+    /// cannot fail.</summary>
     private static object? Coalesce(OttlRecord record, OttlNode[] arguments)
     {
         if (arguments[0].Elements is { } elements)
@@ -40,7 +41,7 @@ internal static class OttlListFunctions
         return values is List<object?> list ? list.Find(one => one is not null) : OttlValues.Expected("a list", values);
     }
 
-    /// <returns>In a text it counts bytes; -1 where there is none.</returns>
+    /// <returns>The index of the value, in bytes for a string, or -1 if it is not found.</returns>
     private static object IndexOf(object? target, object? value) => (target, value) switch
     {
         (string text, string part) => (long)Encoding.UTF8.GetBytes(text).AsSpan().IndexOf(Encoding.UTF8.GetBytes(part)),
@@ -85,8 +86,8 @@ internal static class OttlListFunctions
         return value;
     }
 
-    /// <summary>Numbers are sorted by value, and a mix with other plain values as texts. Other lists stay as they
-    /// are.</summary>
+    /// <summary>Sorts a list of numbers by value, and a mix with other scalars by their text. Other lists are returned
+    /// unchanged.</summary>
     private static List<object?> Sort(List<object?> list, string order)
     {
         if (!list.TrueForAll(element => element is null or string or bool or long or double)) return list;

@@ -4,7 +4,8 @@ using Weir.Routing.Expressions.Time;
 namespace Weir.Routing.Pipeline.Ottl;
 
 /// <summary>The names of months and weekdays in a language, for <c>Time</c>.</summary>
-/// <remarks>A name is shortened by leaving out its end. Other short forms stand behind a bar.</remarks>
+/// <remarks>Any long enough prefix of a name counts as its abbreviation. Other spellings follow the name after a
+/// <c>|</c>.</remarks>
 internal sealed class OttlLocale(string months, string weekdays)
 {
     private const int MonthLettersMin = 3;
@@ -33,12 +34,13 @@ internal sealed class OttlLocale(string months, string weekdays)
     private readonly string[][] _months = Split(months);
     private readonly string[][] _weekdays = Split(weekdays);
 
-    /// <param name="tag">Such as <c>de-AT</c>; the language alone counts.</param>
+    /// <param name="tag">A language tag such as <c>de-AT</c>. Only the language is used.</param>
     /// <returns>A locale, or a fault.</returns>
     public static object Find(string tag) => Known.GetValueOrDefault(tag.Split('-')[0])
         ?? (object)new OttlFault($"supported locales: {string.Join(", ", Known.Keys)}");
 
-    /// <summary>Translates the names that a layout asks for, in its order: <c>mar</c> is a day and a month.</summary>
+    /// <summary>Translates the names of months and weekdays to English. It follows the order of the layout, because a
+    /// word such as <c>mar</c> can be both a day and a month.</summary>
     public string ToEnglish(string text, GoTimePart[] layout)
     {
         var english = new StringBuilder();
@@ -56,7 +58,7 @@ internal sealed class OttlLocale(string months, string weekdays)
 
             if (element is GoTimeElement.Text && written.Any(char.IsLetter)
                 && text.IndexOf(written, at, StringComparison.Ordinal) is var found and >= 0)
-                CopyUpTo(found + written.Length); // its words are no names
+                CopyUpTo(found + written.Length); // literal words are not translated
             var isMonth = element is GoTimeElement.MonthShort or GoTimeElement.MonthLong;
             if (!isMonth && element is not (GoTimeElement.WeekdayShort or GoTimeElement.WeekdayLong)) continue;
             while (at < text.Length && !char.IsLetter(text[at])) CopyUpTo(at + 1);
@@ -67,7 +69,7 @@ internal sealed class OttlLocale(string months, string weekdays)
             english.Append(element is GoTimeElement.MonthLong or GoTimeElement.WeekdayLong ? name : name[..3]);
             at += length;
             var isDotWanted = index + 1 < layout.Length && layout[index + 1].Text.StartsWith('.');
-            if (!isDotWanted && at < text.Length && text[at] == '.') at++; // of a short form
+            if (!isDotWanted && at < text.Length && text[at] == '.') at++; // the dot of an abbreviation
         }
 
         CopyUpTo(text.Length);
@@ -82,7 +84,7 @@ internal sealed class OttlLocale(string months, string weekdays)
 
     private static string[][] Split(string names) => Array.ConvertAll(names.Split(' '), name => name.Split('|'));
 
-    /// <returns>The first name that the text's first word is, or begins; -1 for none.</returns>
+    /// <returns>The index of the first name that starts with the text's first word, or -1 if there is none.</returns>
     private static int Match(ReadOnlySpan<char> text, string[][] names, int lettersMin, out int length)
     {
         var letters = 0;

@@ -6,7 +6,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <summary>Functions about metrics as a whole.</summary>
 internal static class OttlMetrics
 {
-    private const int PointsField = 1; // of what holds a metric's points
+    private const int PointsField = 1; // of the message that holds a metric's points
 
     private static readonly string[] Temporalities = ["unspecified", "delta", "cumulative"];
 
@@ -52,10 +52,10 @@ internal static class OttlMetrics
             && (values is not [_, string wanted] || OttlText.Of(own) == wanted)) == true;
     }
 
-    /// <returns>What holds them now.</returns>
+    /// <returns>The message that now holds the points.</returns>
     private static OtlpMessage MovePoints(OttlRecord record, int field)
     {
-        // Somebody may be going through the former holder, so that it keeps its list.
+        // A caller may be iterating over the old message, so its list of points is left unchanged.
         var holder = record.Item.Add(field);
         foreach (var point in record.Item.Message(record.PointsField)!.Messages(PointsField))
             holder.Add(PointsField, point);

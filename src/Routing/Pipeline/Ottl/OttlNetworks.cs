@@ -8,7 +8,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <summary><c>IsInCIDR</c>: whether an address is in one of some networks.</summary>
 internal static class OttlNetworks
 {
-    private const int MappedBits = 96; // before an IPv4 address that is written as IPv6
+    private const int MappedBits = 96; // the prefix length of an IPv4-mapped IPv6 address
 
     public static OttlFunction Function => OttlFunction.Of<string, IPNetwork[]>(
         OttlParameter.Text("target"), new OttlParameter("networks", ReadAll), (text, networks) =>

@@ -3,16 +3,16 @@ using System.Globalization;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Reads numbers as Go does: no blanks around them, no separators of thousands.</summary>
-/// <remarks>Each gives null for a text that is none, or too large.</remarks>
+/// <summary>Parses numbers as Go does, without surrounding whitespace or thousands separators.</summary>
+/// <remarks>Each method returns null if the text is not a number, or the number is too large.</remarks>
 internal static class OttlNumbers
 {
     private const int RadixMax = 36;
 
     private static readonly SearchValues<char> OfFloat = SearchValues.Create("0123456789.eE+-");
 
-    /// <param name="radix">0: the text says it, with <c>0x</c>, <c>0b</c>, <c>0o</c> or <c>0</c>, and may have
-    /// underscores between its digits.</param>
+    /// <param name="radix">If 0, a prefix of <c>0x</c>, <c>0b</c>, <c>0o</c> or <c>0</c> selects the base, and
+    /// underscores are allowed between digits.</param>
     public static long? ParseWhole(ReadOnlySpan<char> text, long radix)
     {
         var isNegative = TakeSign(ref text);
@@ -62,7 +62,7 @@ internal static class OttlNumbers
 
     public static long? Fit(Int128 number) => number >= long.MinValue && number <= long.MaxValue ? (long)number : null;
 
-    /// <returns>Whether it is a minus.</returns>
+    /// <returns>Whether the sign is a minus.</returns>
     private static bool TakeSign(ref ReadOnlySpan<char> text)
     {
         var isNegative = text is ['-', ..];

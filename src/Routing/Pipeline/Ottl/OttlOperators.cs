@@ -5,7 +5,7 @@ internal static class OttlOperators
 {
     private static readonly OttlFault ByZero = new("division by zero");
 
-    /// <returns>A bool, or a fault. Of values of different types only <c>!=</c> is true.</returns>
+    /// <returns>A bool or a fault. For values of incomparable types, only <c>!=</c> is true.</returns>
     public static object Compare(string sign, object? left, object? right)
     {
         if ((left as OttlFault ?? right as OttlFault) is { } fault) return fault;
@@ -29,7 +29,8 @@ internal static class OttlOperators
         _ => OrderOf(left, right) == 0,
     };
 
-    /// <summary>In the order of their UTF-8, in which characters of two UTF-16 units come last.</summary>
+    /// <summary>Compares strings by their UTF-8 bytes, so that surrogate pairs sort after all other
+    /// characters.</summary>
     public static int CompareTexts(string left, string right)
     {
         var at = left.AsSpan().CommonPrefixLength(right);
@@ -38,7 +39,7 @@ internal static class OttlOperators
         return a == b ? left[at] - right[at] : a.CompareTo(b);
     }
 
-    /// <returns>A value, or a fault. A division of integers drops the rest.</returns>
+    /// <returns>A value or a fault. Integer division discards the remainder.</returns>
     public static object Calculate(string sign, object? left, object? right) => (left, sign, right) switch
     {
         (OttlFault fault, _, _) => fault,
@@ -71,7 +72,7 @@ internal static class OttlOperators
     private static bool AreSame(object? left, object? right) =>
         left is long == right is long && AreEqual(left, right);
 
-    /// <returns>Null for what has no order.</returns>
+    /// <returns>Null if the values cannot be ordered.</returns>
     private static int? OrderOf(object? left, object? right) => (left, right) switch
     {
         (null, null) => 0,

@@ -40,8 +40,9 @@ internal static class OttlPairs
         return map;
     }
 
-    /// <summary>Quotes keep a part together, and go. One behind a backslash is none, and stays with it.</summary>
-    /// <returns>The parts that are not empty; null where a quote does not close.</returns>
+    /// <summary>Splits a text at a delimiter. Quotes protect delimiters, and are removed. A quote after a backslash is
+    /// an ordinary character, and keeps its backslash.</summary>
+    /// <returns>The non-empty parts, or null if a quote is not closed.</returns>
     private static List<string>? Split(string text, string delimiter)
     {
         var (parts, part, isEscaped) = (new List<string>(), new StringBuilder(), false);

@@ -3,26 +3,27 @@ using Weir.Routing.Expressions.Patterns;
 namespace Weir.Routing.Pipeline.Ottl;
 
 /// <summary>A parameter of a function.</summary>
-/// <param name="Names">Its name, and behind bars others that it has too: <c>vals|values</c>.</param>
-/// <param name="Take">Makes of a value what the function works with, or a fault; null takes all as it is. A constant
-/// is taken once, when the configuration loads, so a mistake in it shows there.</param>
+/// <param name="Names">The name, followed by any aliases after <c>|</c>, as in <c>vals|values</c>.</param>
+/// <param name="Take">Converts an argument to the value that the function uses, or returns a fault. If it is null, any
+/// value is passed unchanged. A constant is converted once, so its errors are reported when the configuration
+/// loads.</param>
 internal sealed record OttlParameter(string Names, Func<object?, object?>? Take = null)
 {
     public string Name => Names.Split('|')[0];
 
-    /// <summary>Null where the argument must be given.</summary>
+    /// <summary>Null if the argument is required.</summary>
     public OttlNode? Default { get; private init; }
 
-    /// <summary>The function writes to it.</summary>
+    /// <summary>Whether the function writes to this argument.</summary>
     public bool IsTarget { get; init; }
 
-    /// <summary>Its argument is the name of a converter.</summary>
+    /// <summary>Whether the argument is the name of a converter.</summary>
     public bool IsFunction { get; init; }
 
-    /// <summary>It takes <see cref="OttlNode.Bytes"/> where there are any.</summary>
+    /// <summary>Whether the parameter uses the argument's <see cref="OttlNode.Bytes"/> if it has them.</summary>
     public bool IsBinary { get; init; }
 
-    /// <summary>More about a constant that is wrong. It may quote it, which a fault must not.</summary>
+    /// <summary>Gives more detail about an invalid constant. Unlike a fault, this text may quote the value.</summary>
     private Func<object?, string>? Explain { get; init; }
 
     public static OttlParameter Any(string names) => new(names);
@@ -41,7 +42,7 @@ internal sealed record OttlParameter(string Names, Func<object?, object?>? Take 
 
     public static OttlParameter Duration(string names) => Of<OttlDuration>(names, "a duration");
 
-    /// <summary>A string that is read as something else.</summary>
+    /// <summary>A string parameter whose value is parsed by <paramref name="read"/>.</summary>
     public static OttlParameter Text(string names, Func<string, object?> read) =>
         new(names, value => value is string text ? read(text) : OttlValues.Expected("a string", value));
 
@@ -71,12 +72,12 @@ internal sealed record OttlParameter(string Names, Func<object?, object?>? Take 
 
     public OttlParameter OrNone() => this with { Default = OttlNode.Absent };
 
-    /// <summary>Names are written in snake case or in camel case.</summary>
+    /// <summary>Whether this parameter has the name, in snake case or in camel case.</summary>
     public bool IsNamed(string name) => Array.Exists(
         Names.Split('|'), own => Joined(own).Equals(Joined(name), StringComparison.OrdinalIgnoreCase));
 
-    /// <returns>What the function is given for an argument.</returns>
-    /// <exception cref="OttlException">It cannot be right, whatever the records are.</exception>
+    /// <returns>The node that the function gets for the argument, including the parameter's conversion.</returns>
+    /// <exception cref="OttlException">The argument is invalid for every record.</exception>
     public OttlNode Bind(OttlNode argument)
     {
         if (IsTarget && !argument.CanSet) throw new OttlException("the target is not writable");

@@ -3,10 +3,11 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Routing.Pipeline.Ottl;
 
 /// <summary>Reads statements and conditions.</summary>
-/// <param name="context">Whose fields paths name that do not say it.</param>
+/// <param name="context">The context of paths that have no context prefix.</param>
 internal sealed class OttlParser(string text, OttlContext context)
 {
-    /// <summary>Of expressions within each other, and of keys behind each other: each takes stack.</summary>
+    /// <summary>The limit for nested expressions and for consecutive keys, because each level uses stack
+    /// space.</summary>
     private const int DepthMax = 64;
 
     private static readonly string[] Comparisons = ["==", "!=", "<", ">", "<=", ">="];
@@ -17,7 +18,7 @@ internal sealed class OttlParser(string text, OttlContext context)
 
     private OttlToken Next => _tokens[_at];
 
-    /// <exception cref="OttlException">It cannot be understood.</exception>
+    /// <exception cref="OttlException">The statement is invalid.</exception>
     public OttlStatement ReadStatement()
     {
         var name = Take();
@@ -32,7 +33,7 @@ internal sealed class OttlParser(string text, OttlContext context)
         });
     }
 
-    /// <exception cref="OttlException">Likewise.</exception>
+    /// <exception cref="OttlException">The condition is invalid.</exception>
     public OttlNode ReadCondition()
     {
         var condition = ReadTruth(ReadOr);
@@ -147,7 +148,7 @@ internal sealed class OttlParser(string text, OttlContext context)
         return [.. keys];
     }
 
-    /// <summary>Of a list or a map. Commas may be left out, and one may follow the last element.</summary>
+    /// <summary>Reads the elements of a list or a map. Commas are optional, and a trailing comma is allowed.</summary>
     private List<T> ReadAll<T>(string end, Func<T> read)
     {
         var elements = new List<T>();
@@ -241,7 +242,7 @@ internal sealed class OttlParser(string text, OttlContext context)
         if (Next.Kind != OttlTokenKind.End) throw Fault("unexpected trailing input", Next);
     }
 
-    /// <summary>Adds the place to what others find wrong.</summary>
+    /// <summary>Runs <paramref name="make"/>, and adds the token's position to any error that it throws.</summary>
     private OttlNode At(OttlToken token, Func<OttlNode> make)
     {
         try

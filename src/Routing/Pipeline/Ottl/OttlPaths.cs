@@ -1,12 +1,12 @@
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>A name of a path with the keys behind it: <c>attributes["a"]["b"]</c>.</summary>
+/// <summary>One segment of a path with its keys, such as <c>attributes["a"]["b"]</c>.</summary>
 internal sealed record OttlPathPart(string Name, OttlNode[] Keys);
 
-/// <summary>Finds what paths such as <c>resource.attributes["a"]</c> name.</summary>
+/// <summary>Resolves paths such as <c>resource.attributes["a"]</c> to nodes.</summary>
 internal static class OttlPaths
 {
-    /// <param name="context">Whose fields a path names that begins with no other context.</param>
+    /// <param name="context">The context of a path that has no context prefix.</param>
     /// <exception cref="OttlException">There is no such field.</exception>
     public static OttlNode Find(IReadOnlyList<OttlPathPart> parts, OttlContext context)
     {
@@ -52,7 +52,8 @@ internal static class OttlPaths
         };
     }
 
-    /// <summary>The cache is the one map that changes in place. Whoever reads or writes all of it has a copy.</summary>
+    /// <summary>Creates the node for <c>cache</c>, the only map that is changed in place. Reading or writing the whole
+    /// cache therefore copies it.</summary>
     private static OttlNode OfCache(OttlNode[] keys) => keys.Length == 0
         ? new OttlNode(record => OttlValues.Copy(record.Cache), (record, value) =>
         {

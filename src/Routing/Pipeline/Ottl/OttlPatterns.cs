@@ -7,13 +7,13 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <summary>Patterns that statements use, compiled once.</summary>
 internal static class OttlPatterns
 {
-    // Patterns may come out of records: their number is bounded.
+    // Patterns can come from records, so the cache needs a limit.
     private const int PatternsMax = 1000;
 
     private static readonly ConcurrentDictionary<(string Text, bool IsGlob), GoRegex?> Known = new();
 
-    /// <param name="isGlob">It must match the whole text then.</param>
-    /// <returns>Null where it is no pattern.</returns>
+    /// <param name="isGlob">Whether the pattern is a glob, which must match the whole text.</param>
+    /// <returns>Null if the pattern is invalid or not a string.</returns>
     public static GoRegex? Of(object? pattern, bool isGlob = false)
     {
         if (pattern is not string text) return null;

@@ -3,7 +3,8 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>What statements and conditions look at: each of these once.</summary>
+/// <summary>The level of the data on which a statement or condition runs. It runs once for each item of that
+/// level.</summary>
 [AnyCase]
 public enum OttlContext : byte
 {
@@ -16,7 +17,7 @@ public enum OttlContext : byte
     [Spelling("spanevent")] SpanEvent,
 }
 
-/// <summary>A record of a request with all that it is in.</summary>
+/// <summary>The item that a statement or condition is evaluated for, with its enclosing scope and resource.</summary>
 public sealed class OttlRecord
 {
     internal const int ResourceField = 1; // of a resource's records
@@ -24,13 +25,13 @@ public sealed class OttlRecord
 
     private Dictionary<string, object?>? _cache;
 
-    /// <summary>For statements that ask what time it is.</summary>
+    /// <summary>The clock for functions such as <c>Now</c>.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>The records of a resource, as OTLP groups them.</summary>
+    /// <summary>The message that groups the resource with its scopes, such as <c>ResourceLogs</c>.</summary>
     internal OtlpMessage ResourceRecords { get; set; } = new();
 
-    /// <summary>The records of a scope, likewise.</summary>
+    /// <summary>The message that groups the scope with its records, such as <c>ScopeLogs</c>.</summary>
     internal OtlpMessage ScopeRecords { get; set; } = new();
 
     /// <summary>The log record, span or metric.</summary>
@@ -39,20 +40,20 @@ public sealed class OttlRecord
     /// <summary>The data point or the event of a span.</summary>
     internal OtlpMessage Part { get; set; } = new();
 
-    /// <summary>The place of the event among those of its span.</summary>
+    /// <summary>The index of the event within its span.</summary>
     internal int EventIndex { get; set; }
 
     /// <summary>The metric's field that holds its points.</summary>
     internal int PointsField { get; set; }
 
-    /// <summary>What statements keep for each other while they look at this record.</summary>
+    /// <summary>OTTL's <c>cache</c>: values that statements share while they process this record.</summary>
     internal Dictionary<string, object?> Cache => _cache ??= new(StringComparer.Ordinal);
 
     internal void ReplaceCache(Dictionary<string, object?> map) => _cache = new(map, StringComparer.Ordinal);
 
     internal void ForgetCache() => _cache = null;
 
-    /// <summary>The message that a context has its fields in.</summary>
+    /// <summary>Returns the message that holds the fields of a context.</summary>
     internal OtlpMessage Of(OttlContext context) => context switch
     {
         OttlContext.Resource => ResourceRecords.GetOrAdd(ResourceField),
@@ -62,5 +63,5 @@ public sealed class OttlRecord
     };
 }
 
-/// <summary>A statement or condition that cannot be understood.</summary>
+/// <summary>Thrown if a statement or condition is invalid.</summary>
 public sealed class OttlException(string message) : Exception(message);

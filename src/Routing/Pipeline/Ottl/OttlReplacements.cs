@@ -25,7 +25,8 @@ internal static class OttlReplacements
     private static OttlParameter[] OfRegex =>
         [Pattern("regex_pattern|pattern"), Text("replacement", text => new GoReplacement(text)), .. Optional];
 
-    /// <summary>A glob matches the whole text, and has no groups.</summary>
+    /// <summary>The parameters of the glob variants. A glob matches the whole text and has no groups, so the
+    /// replacement is literal.</summary>
     private static OttlParameter[] OfGlob =>
         [Pattern("pattern", isGlob: true), Text("replacement", GoReplacement.Literal), .. Optional];
 

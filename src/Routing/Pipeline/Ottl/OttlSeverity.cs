@@ -1,9 +1,9 @@
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary><c>ParseSeverity</c>: the level that a mapping gives a text or a number.</summary>
+/// <summary>Implements <c>ParseSeverity</c>, which maps a text or a number to a level.</summary>
 internal static class OttlSeverity
 {
-    private const int StatusClass = 100; // codes of HTTP that begin with one digit
+    private const int StatusClass = 100; // the size of an HTTP status class such as 5xx
 
     private static readonly OttlFault WrongMapping = new("a mapping is written like "
         + """{"error": [{"equals": ["err"]}, {"range": "5xx"}, {"range": {"min": 17, "max": 20}}]}""");
@@ -11,7 +11,7 @@ internal static class OttlSeverity
     public static OttlFunction Function => OttlFunction.Of<object?, List<Rule>>(
         OttlParameter.Any("target"), new OttlParameter("mapping", ReadRules), Find);
 
-    /// <summary>Of several rules that fit, the first counts.</summary>
+    /// <summary>Returns the level of the first rule that matches.</summary>
     private static object Find(object? value, List<Rule> rules)
     {
         if (value is not (string or long)) return OttlValues.Expected("a string or an integer", value);

@@ -2,17 +2,18 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Names of spans as the semantic conventions of OpenTelemetry want them: of parts that are few, so that
-/// metrics by name stay small.</summary>
+/// <summary>Names spans according to OpenTelemetry's semantic conventions. Such names have a low cardinality, which
+/// keeps metrics by span name small.</summary>
 /// <seealso href="https://opentelemetry.io/docs/specs/semconv/general/trace/"/>
 internal static class OttlSpanName
 {
-    private const int NameField = 5; // of a span, as the next
+    private const int NameField = 5; // these three are fields of a span
     private const int KindField = 6;
     private const int AttributesField = 9;
-    private const int MinorMin = 37; // of version 1, the first that the collector takes
+    private const int MinorMin = 37; // 1.37 is the first version that the Collector accepts
 
-    /// <summary><c>set_semconv_span_name</c>, with the attribute that keeps the name from before.</summary>
+    /// <summary>The editor <c>set_semconv_span_name</c>. Its optional second argument names an attribute in which the
+    /// original name is kept.</summary>
     public static OttlFunction Function => OttlFunction.OfRecord(
         [
             OttlParameter.Text("semconv_version", version => IsKnown(version) ? version
@@ -34,7 +35,7 @@ internal static class OttlSpanName
         return null;
     }
 
-    /// <returns>"" where the conventions say nothing.</returns>
+    /// <returns>Empty if the conventions define no name for the span.</returns>
     private static string NameOf(SpanKind kind, OtlpAttributes span)
     {
         var name = kind switch
@@ -83,7 +84,7 @@ internal static class OttlSpanName
 
     private static string DestinationOf(OtlpAttributes span)
     {
-        // Such destinations have names that nobody has seen before.
+        // Such destinations have generated names, which would give a high cardinality.
         if (span.Get("messaging.destination.temporary") is true) return "(temporary)";
         if (span.Get("messaging.destination.anonymous") is true) return "(anonymous)";
         if (Text(span, "messaging.destination.template") is { Length: > 0 } template) return template;
@@ -100,8 +101,9 @@ internal static class OttlSpanName
         return second.Length == 0 ? first : first + between + second;
     }
 
-    /// <param name="older">The name before the conventions were stable.</param>
-    /// <returns>"" where there is none.</returns>
+    /// <param name="older">The attribute's name from before the conventions were stable, which is used as a
+    /// fallback.</param>
+    /// <returns>Empty if the span has neither attribute.</returns>
     private static string Text(OtlpAttributes span, string name, string older = "")
     {
         var value = span.Get(name);

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>A statement of OTTL: what it does to a record, and where.</summary>
+/// <summary>A parsed OTTL statement: an editor call with an optional <c>where</c> condition.</summary>
 public sealed class OttlStatement
 {
     private readonly Func<OttlRecord, object?> _run;
@@ -13,11 +13,12 @@ public sealed class OttlStatement
 
     public string Text { get; }
 
-    /// <exception cref="OttlException">It cannot be understood; the message says what and where.</exception>
+    /// <exception cref="OttlException">The statement is invalid. The message has the reason and the
+    /// position.</exception>
     public static OttlStatement Parse(string text, OttlContext context) =>
         new OttlParser(text, context).ReadStatement();
 
-    /// <returns>Why it could do nothing; "" where it could, or nothing was to do.</returns>
+    /// <returns>Why the statement failed, or "" if it succeeded or did not apply.</returns>
     public string Run(OttlRecord record) => (_run(record) as OttlFault)?.Text ?? "";
 }
 
@@ -38,7 +39,8 @@ public sealed class OttlCondition
     public static OttlCondition Parse(string text, OttlContext context) =>
         new(text, new OttlParser(text, context).ReadCondition());
 
-    /// <param name="fault">Why it cannot be told; then the answer is no.</param>
+    /// <param name="fault">Why the condition could not be evaluated, or "". After such an error, the result is
+    /// false.</param>
     public bool Holds(OttlRecord record, out string fault)
     {
         var value = _node.Get(record);

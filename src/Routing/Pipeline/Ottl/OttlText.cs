@@ -4,13 +4,13 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Values as the collector writes them as text.</summary>
+/// <summary>Formats values as text, as the OpenTelemetry Collector does.</summary>
 public static class OttlText
 {
     private const int PlainMin = -6;
     private const int PlainMax = 21;
 
-    /// <summary>Lists and maps as JSON, bytes in base64; "" for null.</summary>
+    /// <summary>Formats a value. Lists and maps become JSON, bytes become base64, and null becomes "".</summary>
     public static string Of(object? value) => value switch
     {
         null => "",

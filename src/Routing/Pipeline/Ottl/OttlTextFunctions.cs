@@ -47,7 +47,7 @@ internal static class OttlTextFunctions
 
     private static OttlFunction OfCase(string to) => Of<string>(Text("target"), text => OttlCases.Convert(text, to));
 
-    /// <summary>A group that took no part in the match is "".</summary>
+    /// <summary>Implements <c>ExtractPatterns</c>. A named group that took no part in the match gets "".</summary>
     private static Dictionary<string, object?> Extract(string text, GoRegex pattern)
     {
         var (map, bytes, bounds) = (OttlValues.NewMap(), Encoding.UTF8.GetBytes(text), new int[pattern.BoundsEach]);
@@ -75,11 +75,12 @@ internal static class OttlTextFunctions
         return digits.Length > 0 && sum % 10 == 0;
     }
 
-    /// <summary>Without a delimiter each character is a part.</summary>
+    /// <summary>Splits a text. An empty delimiter splits it into single characters.</summary>
     private static List<object?> Split(string text, string delimiter) => delimiter.Length > 0
         ? [.. text.Split(delimiter)] : [.. text.EnumerateRunes().Select(rune => rune.ToString())];
 
-    /// <summary>Counts bytes, or with <c>utf8_safe</c> characters.</summary>
+    /// <summary>Implements <c>Substring</c>. Start and length are in bytes or, with <c>utf8_safe</c>, in
+    /// characters.</summary>
     private static object Substring(object?[] values)
     {
         var (text, start, length) = ((string)values[0]!, (long)values[1]!, (long)values[2]!);

@@ -2,8 +2,8 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>A point in time, and the zone in which its hour and day are told.</summary>
-/// <param name="Location">Null: the zone is <paramref name="Offset"/>.</param>
+/// <summary>A point in time, with the time zone in which its date and hour are expressed.</summary>
+/// <param name="Location">The time zone. If it is null, the fixed <paramref name="Offset"/> applies.</param>
 /// <param name="Offset">Seconds east of UTC.</param>
 internal readonly record struct OttlTime(long UnixNanoseconds, TimeZoneInfo? Location = null, int Offset = 0)
 {
@@ -15,7 +15,7 @@ internal readonly record struct OttlTime(long UnixNanoseconds, TimeZoneInfo? Loc
     private int Nanosecond => (int)((UnixNanoseconds % PerSecond + PerSecond) % PerSecond);
 
     /// <summary>Whole units since the epoch, rounded down.</summary>
-    /// <param name="unit">Nanoseconds.</param>
+    /// <param name="unit">The length of the unit in nanoseconds.</param>
     public long Since(long unit) => UnixNanoseconds / unit - (UnixNanoseconds % unit < 0 ? 1 : 0);
 
     /// <returns>A time in the same zone, or a fault.</returns>

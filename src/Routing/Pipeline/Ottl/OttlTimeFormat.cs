@@ -6,15 +6,17 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>A format of times as C writes it: <c>%Y-%m-%d</c>. It stands for a layout of Go.</summary>
+/// <summary>A time format with strptime directives such as <c>%Y-%m-%d</c>, which is translated to a Go
+/// layout.</summary>
 internal sealed class OttlTimeFormat
 {
-    /// <summary>The name of the zone of the process.</summary>
+    /// <summary>The location name for the local time zone of the process.</summary>
     public const string Local = "Local";
 
     public static readonly OttlTimeFormat Rfc3339 = new("2006-01-02T15:04:05.999999999Z07:00", isUtc: false);
 
-    /// <summary>A time without a year that would be more days ahead is of last year.</summary>
+    /// <summary>A time without a year is assigned to last year if it would otherwise be more than this many days in the
+    /// future.</summary>
     private const int DaysAheadMax = 7;
 
     private readonly GoTimePart[] _parts;
@@ -45,7 +47,7 @@ internal sealed class OttlTimeFormat
         return new OttlTimeFormat(layout.ToString(), isUtc: format.EndsWith('Z')) { IsStrptime = true };
     }
 
-    /// <summary>Of a layout as Go writes it.</summary>
+    /// <summary>Creates a format from a Go layout.</summary>
     public static OttlTimeFormat OfLayout(string layout) => new(layout, isUtc: layout.EndsWith('Z'));
 
     public string Format(OttlTime time)
@@ -55,8 +57,8 @@ internal sealed class OttlTimeFormat
         return Encoding.UTF8.GetString(text.WrittenSpan);
     }
 
-    /// <param name="location">Where a time without a zone is meant: a zone, <see cref="Local"/>, or "". That is
-    /// local too, but UTC for a format that ends in <c>Z</c>.</param>
+    /// <param name="location">The zone for a time without one: a <see cref="TimeZoneInfo"/>, <see cref="Local"/> or "".
+    /// The empty string means local time, or UTC if the format ends in <c>Z</c>.</param>
     /// <returns>A time, or a fault.</returns>
     public object Parse(string text, TimeProvider clock, object? location, OttlLocale? locale)
     {
@@ -74,7 +76,7 @@ internal sealed class OttlTimeFormat
             return new OttlFault("the time zone abbreviation does not match the location: set the location");
 
         var year = fields.Year;
-        if (year <= 0) // unsaid, or 0000
+        if (year <= 0) // missing, or 0000
         {
             var now = TimeZoneInfo.ConvertTime(clock.GetUtcNow(), clock.LocalTimeZone);
             year = now.Year;
@@ -86,7 +88,8 @@ internal sealed class OttlTimeFormat
         return start.Add((Int128)fields.SecondsIn(year, zone, abbreviations) * UnixNanoseconds.PerSecond);
     }
 
-    /// <summary>One that the location does not have may be a location itself: <c>CET</c>, <c>EST</c>.</summary>
+    /// <summary>Resolves a zone abbreviation. If the location does not use it, it may be the name of a zone itself,
+    /// such as <c>CET</c> or <c>EST</c>.</summary>
     private static bool TryFindAbbreviation(ulong key, ref TimeZoneInfo zone, out ZoneAbbreviations abbreviations)
     {
         abbreviations = ZoneAbbreviations.Of(zone);

@@ -8,7 +8,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <summary>The functions of times and durations.</summary>
 internal static class OttlTimeFunctions
 {
-    private const long Microsecond = 1000; // in nanoseconds, as the next
+    private const long Microsecond = 1000; // these units are in nanoseconds
     private const long Millisecond = UnixNanoseconds.PerMillisecond;
     private const long Second = UnixNanoseconds.PerSecond;
     private const long Minute = 60 * Second;
@@ -60,15 +60,17 @@ internal static class OttlTimeFunctions
     private static OttlFunction Count(long unit) =>
         Of<OttlDuration>(Duration("duration"), duration => duration.Nanoseconds / unit);
 
-    /// <summary>In two parts, because a float does not hold all digits of the nanoseconds.</summary>
+    /// <summary>Creates a converter from a duration to fractional units. Whole units and the remainder are divided
+    /// separately, because a float cannot hold all digits of the nanoseconds.</summary>
     private static OttlFunction Fraction(long unit) => Of<OttlDuration>(
         Duration("duration"), duration => duration.Nanoseconds / unit + (double)(duration.Nanoseconds % unit) / unit);
 
-    /// <summary>Steps count from the year 1, so a week begins on Monday.</summary>
+    /// <summary>Rounds a time down to a multiple of the step. Steps count from the year 1, so a week begins on
+    /// Monday.</summary>
     private static object Truncate(OttlTime time, OttlDuration step) => step.Nanoseconds <= 0 ? time
         : time.Add(-((time.UnixNanoseconds + (Int128)SecondsBeforeEpoch * Second) % step.Nanoseconds));
 
-    /// <returns>A zone or a fault; the name itself where it means that of the process.</returns>
+    /// <returns>A time zone or a fault. For "" and <c>Local</c>, the name itself.</returns>
     private static object FindLocation(string name)
     {
         if (name is "" or OttlTimeFormat.Local) return name;

@@ -7,11 +7,11 @@ internal static class OttlTraceState
     private const int Field = 3; // of a span
     private const int EntriesMax = 32;
 
-    /// <returns>"" where there is none; null where the state is no list of entries.</returns>
+    /// <returns>The value, or "" if the key is missing. Null if the trace state is malformed.</returns>
     public static object? Get(OttlRecord record, string key) => EntriesOf(record) is { } entries
         ? Array.Find(entries, entry => HasKey(entry, key))?[(key.Length + 1)..] ?? "" : null;
 
-    /// <summary>What is written last stands first.</summary>
+    /// <summary>Sets an entry, and moves it to the front of the list.</summary>
     public static OttlFault? Set(OttlRecord record, string key, object? value)
     {
         if (value is not string text) return OttlValues.Expected("a string", value);

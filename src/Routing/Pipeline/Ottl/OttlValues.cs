@@ -2,9 +2,9 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>What an expression comes to where it has no value for this record: a text that is no JSON, for
-/// example.</summary>
-/// <param name="Text">Goes to the log, so it quotes nothing of the record.</param>
+/// <summary>The result of an expression that cannot be evaluated for a record, for example because a text is not
+/// JSON.</summary>
+/// <param name="Text">The message. It is written to the log, so it must not quote the record.</param>
 internal sealed record OttlFault(string Text);
 
 /// <summary>The time between two times.</summary>
@@ -15,10 +15,11 @@ internal readonly record struct OttlParts(int Count);
 
 /// <summary>The values of OTTL: those of <see cref="OtlpValue"/>, <see cref="OttlTime"/>, <see cref="OttlDuration"/>
 /// and <see cref="OttlParts"/>.</summary>
-/// <remarks>Nobody changes a list or a map that it was given: constants and the cache share theirs.</remarks>
+/// <remarks>Lists and maps must not be changed in place, because constants and the cache share them.</remarks>
 internal static class OttlValues
 {
-    /// <summary>Messages within a value. The deepest attribute, that of a point, is within 8 already.</summary>
+    /// <summary>The maximum nesting depth of protobuf messages within a value. The deepest attribute, that of a point,
+    /// is already 8 levels down.</summary>
     public const int MessagesMax = ExportRequest.DepthMax - 8;
 
     public const int MessagesOfMap = 3; // the map, a pair, its value
@@ -44,13 +45,14 @@ internal static class OttlValues
         _ => "a list",
     };
 
-    /// <summary>The fault of a value of another type; a fault stays what it is.</summary>
+    /// <summary>Creates the fault for a value of the wrong type. A value that is already a fault is returned
+    /// unchanged.</summary>
     public static OttlFault Expected(string type, object? value) =>
         value as OttlFault ?? new OttlFault($"expected {type}, got {NameOf(value)}");
 
-    /// <summary>A value as records can hold it: they have no times and durations, and get nanoseconds.</summary>
-    /// <param name="messages">How many the value is in.</param>
-    /// <returns>Or a fault.</returns>
+    /// <summary>Converts a value to a form that records can store. Times and durations become nanoseconds.</summary>
+    /// <param name="messages">The nesting depth of the value, in protobuf messages.</param>
+    /// <returns>The converted value, or a fault.</returns>
     public static object? ToStored(object? value, int messages = 0)
     {
         if (messages > MessagesMax) return new OttlFault("the value is nested too deeply for a record");

@@ -2,21 +2,21 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Goes through the records of requests of one signal.</summary>
-/// <param name="time">For statements; null where there are none.</param>
+/// <summary>Iterates over the records of requests of one signal, at the level of an OTTL context.</summary>
+/// <param name="time">The clock for statements. May be null if no statements are run.</param>
 public sealed class OttlWalk(OtlpSignal signal, TimeProvider? time = null)
 {
-    private const int PointsField = 1; // of what holds a metric's points
+    private const int PointsField = 1; // of the message that holds a metric's points
     private const int EventsField = 11; // of a span
 
-    // Of the request, of a resource's records, of a scope's.
+    // Fields of the request, of a resource's group and of a scope's group, in that order.
     private const int ResourcesField = 1;
     private const int ScopesField = 2;
     private const int ItemsField = 2;
 
-    /// <summary>Removes what is unwanted, and what is empty then.</summary>
-    /// <param name="context">Each of these is asked about once.</param>
-    /// <returns>Log records, spans and data points that are gone.</returns>
+    /// <summary>Removes the unwanted items, and any metrics, scopes and resources that this leaves empty.</summary>
+    /// <param name="context">The level at which the predicate is called, once for each item.</param>
+    /// <returns>The number of log records, spans and data points that were removed.</returns>
     public int RemoveAll(OtlpMessage request, OttlContext context, Predicate<OttlRecord> isUnwanted)
     {
         var removed = 0;
@@ -44,7 +44,7 @@ public sealed class OttlWalk(OtlpSignal signal, TimeProvider? time = null)
             {
                 record.EventIndex = -1;
                 item.RemoveAll(EventsField, IsEventRemoved);
-                return false; // a span without events is one
+                return false; // a span without events is kept
             }
 
             if (context != OttlContext.DataPoint) return IsRemoved(CountOf(item));
@@ -73,7 +73,7 @@ public sealed class OttlWalk(OtlpSignal signal, TimeProvider? time = null)
         }
     }
 
-    /// <summary>Does something with each record.</summary>
+    /// <summary>Calls an action for each item of the context.</summary>
     public void ForEach(OtlpMessage request, OttlContext context, Action<OttlRecord> action) =>
         RemoveAll(request, context, record =>
         {
@@ -83,7 +83,7 @@ public sealed class OttlWalk(OtlpSignal signal, TimeProvider? time = null)
 
     private int CountInScope(OtlpMessage scope) => scope.Messages(ItemsField).Sum(CountOf);
 
-    /// <summary>A metric counts for its points.</summary>
+    /// <summary>Returns the number of points for a metric, and 1 for a log record or a span.</summary>
     private int CountOf(OtlpMessage item) => signal != OtlpSignal.Metrics ? 1
         : item.Message(OttlField.PointsFieldOf(item))?.Messages(PointsField).Count() ?? 0;
 }

@@ -38,13 +38,15 @@ internal sealed class HeldLines(
     /// <summary>The last position, with the lines that were held at that point.</summary>
     public SourcePosition Position => _position;
 
-    /// <summary>Lines are held, or their release is not durable yet.</summary>
+    /// <summary>Whether lines are held, or their release is not durable yet.</summary>
     public bool IsActive => _position.Held is not null || positions.Find(source)?.Held is not null;
 
-    /// <summary>A checkpoint was abandoned, so the source may have to resume from its durable position.</summary>
+    /// <summary>Whether a checkpoint was abandoned, so that the source may have to resume from its durable
+    /// position.</summary>
     public bool IsInDoubt => _isInDoubt;
 
-    /// <summary>Senders wait for Weir's response, so their silence must not end the wait of held lines.</summary>
+    /// <summary>Set while senders wait for Weir's response. Their silence must then not make held lines time
+    /// out.</summary>
     public bool IsBlocked { get; set; }
 
     public bool IsOverLimit => _isChanged && _holders.Sum(one => one.Records.Sum(record => record.Length)) > BytesMax;
@@ -191,7 +193,7 @@ internal sealed class HeldLines(
 
     private async ValueTask RecoverAsync(IReadOnlyList<ConfiguredComponent> components, CancellationToken cancel)
     {
-        // Upstream first, so that each standby inlet also restores the components behind it.
+        // Go upstream first, so that each standby inlet also restores the components downstream of it.
         for (var i = components.Count - 1; i >= 0; i--)
         {
             if (components[i].Component is not ProcessComponent process) continue;

@@ -6,14 +6,15 @@ namespace Weir.Routing.Pipeline.Process;
 /// release these lines before the components downstream stop. Thread-safe.</summary>
 internal sealed class HoldingInlets
 {
-    /// <summary>An idle source calls within a second. One under backpressure must not hold up the reload.</summary>
+    /// <summary>The longest wait for the inlets to release their lines. An idle source calls its inlet within a second,
+    /// and a source under backpressure must not hold up the reload.</summary>
     private static readonly TimeSpan CloseMax = TimeSpan.FromSeconds(5);
 
     private readonly Signal _emptied = new();
     private int _count;
     private volatile bool _isClosed;
 
-    /// <summary>Inlets release all lines at their next call.</summary>
+    /// <summary>Whether the component is being removed. Inlets then release all lines at their next call.</summary>
     public bool IsClosed => _isClosed;
 
     public void Add() => Interlocked.Increment(ref _count);

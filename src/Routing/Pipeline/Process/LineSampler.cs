@@ -4,19 +4,19 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>Gives a copy of a line that comes by to who waits for one. Any thread.</summary>
+/// <summary>Gives a copy of a passing line to each caller that waits for a matching line. Thread-safe.</summary>
 public sealed class LineSampler
 {
     private readonly Lock _gate = new();
     private Waiter[] _waiting = [];
 
-    /// <param name="query">A selector of the labels with which lines come in, and line filters.</param>
-    /// <returns>A line that comes from now on.</returns>
+    /// <param name="query">A selector for the labels that lines have on arrival, with optional line filters.</param>
+    /// <returns>The next matching line that arrives.</returns>
     public Task<TracedEntry> NextAsync(LogQuery query, CancellationToken cancel) =>
         NextAsync(new LogFilter { Query = query }, cancel);
 
-    /// <param name="filter">It sees the labels with which lines come in.</param>
-    /// <returns>A line that comes from now on.</returns>
+    /// <param name="filter">The filter, which sees the labels that lines have on arrival.</param>
+    /// <returns>The next matching line that arrives.</returns>
     internal async Task<TracedEntry> NextAsync(LogFilter filter, CancellationToken cancel)
     {
         var mine = new Waiter(filter);
@@ -31,7 +31,7 @@ public sealed class LineSampler
         }
     }
 
-    /// <summary>Costs a read while nobody waits.</summary>
+    /// <summary>Offers a batch to all waiters. While nobody waits, this costs one volatile read.</summary>
     internal void Offer(LogBatch batch)
     {
         foreach (var waiter in Volatile.Read(ref _waiting)) waiter.Look(batch);

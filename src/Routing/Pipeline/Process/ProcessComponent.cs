@@ -13,7 +13,7 @@ namespace Weir.Routing.Pipeline.Process;
 /// A reload that changes a stage compiles a new pipeline, with new state; inlets notice at their next call, and move
 /// held lines to it or release them. A reload that changes only <c>forward_to</c> keeps pipeline and state.
 /// </remarks>
-/// <param name="process">For the databases and templates of stages.</param>
+/// <param name="process">Gives stages access to the process environment, for databases and templates.</param>
 public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     : Component<ProcessOptions>(host), ILogsReceiver
 {
@@ -27,10 +27,11 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     private volatile IReadOnlyList<Fault> _notes = [];
     private IReadOnlyList<Fault> _fileFaults = [], _lineFaults = [];
 
-    /// <summary>Lines as they come in.</summary>
+    /// <summary>Samples lines as they arrive, before any stage.</summary>
     public LineSampler Incoming { get; } = new();
 
-    /// <summary>A plan seeds it, so that an unchanged <c>stage.sampling</c> keeps the same lines twice.</summary>
+    /// <summary>Creates the random generator for the stages. A plan uses a fixed seed, so that an unchanged
+    /// <c>stage.sampling</c> keeps the same lines in both of its runs.</summary>
     internal Func<Random> CreateRandom { get; init; } = () => new Random();
 
     private FileUpdates<MaxMindDatabase> Updates => field ??= new(Time, faults => Report(ref _fileFaults, faults));
@@ -47,10 +48,11 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     int ILogsReceiver.GetLinesMax() =>
         Math.Min(Volatile.Read(ref _pipeline)!.GetLinesMax(Time), FanOut.GetLinesMax(Volatile.Read(ref _receivers)));
 
-    /// <summary>What an entry is after each stage. It goes nowhere, and nothing is counted.</summary>
-    /// <param name="stages">Null: its own.</param>
-    /// <param name="isTrusted">Whether the stages come from the configuration. Templates of others cannot read the
-    /// environment, which may hold credentials.</param>
+    /// <summary>Runs an entry through the stages, and returns its state after each. The entry is not forwarded or
+    /// counted.</summary>
+    /// <param name="stages">The stages to run, or null for the component's own.</param>
+    /// <param name="isTrusted">Whether the stages come from the configuration. Templates in other stages cannot read
+    /// the environment, which may hold credentials.</param>
     /// <exception cref="ComponentException">A stage's arguments cannot work.</exception>
     public IReadOnlyList<StageStep> Trace(
         TracedEntry entry, IReadOnlyList<IStageOptions>? stages, bool isTrusted = true)

@@ -6,8 +6,8 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>One source's way through a <c>loki.process</c>: the stages with this source's state, then the
-/// receivers.</summary>
+/// <summary>The inlet of one source into a <c>loki.process</c>. It runs the stages with this source's state, and sends
+/// the result to the receivers.</summary>
 /// <remarks>Held lines survive a restart in one of two ways. For a source that can read them again, its position stays
 /// before them. For any other, they are stored with its position (<see cref="HeldLines"/>). Lines that have
 /// neither are counted as a loss when the inlet is closed, however its source has ended.</remarks>
@@ -23,19 +23,20 @@ public sealed class ProcessInlet(
     private CompiledPipeline? _compiled;
     private PipelineInstance? _instance;
 
-    // The last checkpoint that was held back: what lets lines go without a batch of the source goes on from there.
+    // The last checkpoint that was held back. Lines that are released without a batch from the source get a checkpoint
+    // that continues from it.
     private Checkpoint? _held;
 
-    // Of the source's last batch: lines that a stage held are the same source's.
+    // Taken from the source's last batch, and reused for released lines, which come from the same source.
     private ILossCounter? _losses;
     private string _arrival = LedgerOutcome.Read;
 
-    private bool _isCounted; // by Holding
+    private bool _isCounted; // whether Holding counts this inlet
 
     // Null unless the source stores held lines.
     private (HeldLines Lines, HeldLines.Holder Holder, StoredStages Stages)? _stored;
 
-    /// <summary>Of the component. Without it, held lines cannot be stored.</summary>
+    /// <summary>The host of the component. Without it, held lines cannot be stored.</summary>
     internal IComponentHost? Host { get; init; }
 
     internal HoldingInlets? Holding { get; init; }
@@ -160,7 +161,8 @@ public sealed class ProcessInlet(
         return _instance = instance;
     }
 
-    /// <returns>False: the lines must leave through the stages that hold them.</returns>
+    /// <returns>False if the held lines cannot be moved to the new pipeline, and must be flushed through the old
+    /// stages.</returns>
     private bool TryMove(PipelineInstance before, CompiledPipeline compiled, PipelineInstance instance)
     {
         if (Host is not { } host) return false;
@@ -175,9 +177,10 @@ public sealed class ProcessInlet(
         return true;
     }
 
-    /// <summary>Sends on what the stages let go of, with a position that passes no line still held.</summary>
-    /// <param name="current">The checkpoint of the batch that follows: it then covers these lines too. Null without
-    /// one.</param>
+    /// <summary>Sends on the lines that the stages release, with a position that stays before every line that is still
+    /// held.</summary>
+    /// <param name="current">The checkpoint of the batch that follows, which then covers these lines too. Null if no
+    /// batch follows.</param>
     private async ValueTask ReleaseAsync(
         PipelineInstance instance, bool ending, Checkpoint? current, CancellationToken cancel)
     {

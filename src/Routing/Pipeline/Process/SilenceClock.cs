@@ -2,16 +2,17 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>The clock of one source by which held lines time out. It runs between the source's calls, and stands still
-/// while Weir waits for its turn, for the CPU or for room.</summary>
+/// <summary>The clock by which the held lines of one source time out. It runs between the source's calls, and stops
+/// while Weir itself is delayed by scheduling, the CPU or backpressure.</summary>
 /// <remarks>All times are nanoseconds, and <c>elapsed</c> is a reading of the monotonic clock.</remarks>
 internal sealed class SilenceClock
 {
-    /// <summary>An idle source calls every second. In a longer gap it was held up, and input may have waited.</summary>
+    /// <summary>The longest gap between calls that counts as silence. An idle source calls every second, so a longer
+    /// gap means that it was delayed, and input may have been waiting.</summary>
     private const long GapMax = UnixNanoseconds.PerSecond * 5 / 4;
 
-    /// <summary>The most that a line counts for while the source is never idle. So the lines of other streams end a
-    /// wait of 3 s after 30,000 of them, however long they are under backpressure.</summary>
+    /// <summary>The most time that one line adds to the clock while the source is never idle. So 30,000 lines of other
+    /// streams end a wait of 3 s, however long backpressure delays them.</summary>
     private const long LineTimeMax = UnixNanoseconds.PerSecond / 10_000;
 
     private long _batchAt;
@@ -30,7 +31,7 @@ internal sealed class SilenceClock
         NoteBlocked();
     }
 
-    /// <summary>The source has nothing to read.</summary>
+    /// <summary>Reports that the source has nothing to read.</summary>
     public void NoteIdle(long elapsed)
     {
         var gap = elapsed - _returnedAt;
@@ -39,13 +40,14 @@ internal sealed class SilenceClock
         _wasIdle = true;
     }
 
-    /// <summary>The time since the last call says nothing about the source's input.</summary>
+    /// <summary>Reports that the source was blocked, so the time since its last call does not count as
+    /// silence.</summary>
     public void NoteBlocked()
     {
         _unconfirmed = 0;
         _wasIdle = false;
     }
 
-    /// <summary>A call returns to the source.</summary>
+    /// <summary>Records the time at which a call returns to the source.</summary>
     public void NoteReturn(long elapsed) => _returnedAt = elapsed;
 }

@@ -9,26 +9,27 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>An entry with all that stages know of it.</summary>
+/// <summary>A snapshot of an entry, with its labels, metadata and extracted values.</summary>
 /// <param name="Timestamp">Nanoseconds since the Unix epoch.</param>
-/// <param name="Extracted">Values that stages have taken from the line, by name; labels with which it came are not
-/// among them.</param>
+/// <param name="Extracted">The values that stages have extracted, by name. The labels that the entry arrived with are
+/// not included.</param>
 public sealed record TracedEntry(
     string Line, long Timestamp, IReadOnlyList<Label> Labels, IReadOnlyList<Label> Metadata,
     IReadOnlyList<Label> Extracted);
 
-/// <summary>What a stage did.</summary>
-/// <param name="Stage">Its block, <c>stage.json</c>.</param>
-/// <param name="Nanoseconds">What it takes for the line, at best.</param>
-/// <param name="Entries">As they leave it; empty when it dropped the line.</param>
-/// <param name="Reason">Why it dropped the line, or could not work on it; "" when it did as asked.</param>
+/// <summary>The result of one stage in a trace.</summary>
+/// <param name="Stage">The name of the stage's block, such as <c>stage.json</c>.</param>
+/// <param name="Nanoseconds">The shortest time that the stage took for the line.</param>
+/// <param name="Entries">The entries after the stage. Empty if the stage dropped the line.</param>
+/// <param name="Reason">Why the stage dropped the line or failed on it. Empty on success.</param>
 public sealed record StageStep(string Stage, double Nanoseconds, IReadOnlyList<TracedEntry> Entries, string Reason);
 
-/// <summary>Runs one line through stages of its own and notes what it is after each. Nothing that runs is
-/// touched.</summary>
+/// <summary>Runs one line through a separate copy of the stages, and records the entry after each stage. Running
+/// pipelines are not affected.</summary>
 public sealed class StageTrace
 {
-    /// <summary>The first rounds are slow because nothing is in the processor's caches yet.</summary>
+    /// <summary>The line is run this many times and the best time is kept, because the first rounds are slow with cold
+    /// CPU caches.</summary>
     private const int Rounds = 20;
 
     private readonly List<StageStep> _steps = [];
@@ -41,9 +42,9 @@ public sealed class StageTrace
 
     private StageTrace(StageCompiler compiler, TimeProvider time) => (_compiler, _time) = (compiler, time);
 
-    /// <param name="compiler">With metrics of its own.</param>
+    /// <param name="compiler">A compiler with its own metric registry.</param>
     /// <param name="now">Nanoseconds since the Unix epoch.</param>
-    /// <returns>A step for each stage that the line came to.</returns>
+    /// <returns>One step for each stage that the line reached.</returns>
     /// <exception cref="ComponentException">A stage's arguments cannot work.</exception>
     public static IReadOnlyList<StageStep> Run(
         IReadOnlyList<IStageOptions> stages, TracedEntry entry, StageCompiler compiler, TimeProvider time, long now)
@@ -57,7 +58,7 @@ public sealed class StageTrace
             trace._next = 0;
             trace._since = time.GetTimestamp();
             pipeline.Instantiate().Run(batch, now, elapsed: 0, ending: true);
-            // No later stage has seen it, and none has said so: the one that was next has dropped it.
+            // If some probe was not reached, the stage before that probe has dropped the line.
             if (trace._next < stages.Count) trace.Note(null);
         }
 
@@ -68,8 +69,8 @@ public sealed class StageTrace
         })];
     }
 
-    /// <summary>A stage has done its work.</summary>
-    /// <param name="batch">Null: nothing is left.</param>
+    /// <summary>Records the result and the duration of the stage that has just run.</summary>
+    /// <param name="batch">Null if the stage dropped the line.</param>
     private void Note(StageBatch? batch)
     {
         var took = (_time.GetTimestamp() - _since) * 1e9 / _time.TimestampFrequency;

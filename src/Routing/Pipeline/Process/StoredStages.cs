@@ -4,7 +4,8 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>The entries that one pipeline instance holds, as records for the spool or for its successor.</summary>
+/// <summary>Saves and restores the entries that one pipeline instance holds, as records for the spool or for the
+/// pipeline that replaces it.</summary>
 internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, LabelSets labels)
 {
     private readonly List<HoldingPlace> _places = instance.ListHoldingPlaces();
@@ -12,7 +13,8 @@ internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, 
     private readonly FieldBuffer _record = new();
     private readonly FieldBuffer _pair = new();
 
-    /// <summary>An entry that has not changed keeps its array, so that the spool does not write it again.</summary>
+    /// <summary>Encodes all held entries. An entry that has not changed keeps its array, so that the spool does not
+    /// write it again.</summary>
     public IReadOnlyList<byte[]> Save(string arrival)
     {
         if (!instance.HoldsLines) return [];
@@ -46,7 +48,7 @@ internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, 
 
     /// <summary>At a reload, takes over the entries of the previous pipeline, if each of them then passes exactly the
     /// old stages or exactly the new ones.</summary>
-    /// <param name="isDownstreamKept">The old stages of the components downstream still apply.</param>
+    /// <param name="isDownstreamKept">Whether the components downstream still have their old stages.</param>
     public bool TryTakeOver(StoredStages previous, bool isDownstreamKept, long silence)
     {
         var moves = new List<(HoldingPlace From, HoldingPlace To)>();
@@ -74,8 +76,8 @@ internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, 
         return entries.Count;
     }
 
-    /// <summary>Copies entries through their stored form, which names values, because another pipeline has other
-    /// slots.</summary>
+    /// <summary>Copies entries by encoding and decoding them. The stored form refers to extracted values by name, which
+    /// is needed because another pipeline has other slots.</summary>
     private List<HeldEntry> Copy(HoldingPlace place)
     {
         var entries = new List<HeldEntry>();

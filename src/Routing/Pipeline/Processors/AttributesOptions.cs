@@ -29,7 +29,7 @@ public sealed record AttributesOptions : IProcessorOptions
     public ITelemetryStep CreateStep() => new AttributesStep(this);
 }
 
-/// <summary>What is done to an attribute.</summary>
+/// <summary>The action to apply to an attribute.</summary>
 [AnyCase]
 public enum AttributeAction
 {
@@ -92,7 +92,7 @@ public sealed record AttributeActionOptions : IValidated
     }
 }
 
-/// <summary>How the texts of a match are meant.</summary>
+/// <summary>Whether the values of a match are exact strings or regular expressions.</summary>
 public enum RecordMatchType
 {
     Strict,

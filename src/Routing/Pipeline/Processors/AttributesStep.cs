@@ -88,7 +88,8 @@ internal sealed class AttributesStep(AttributesOptions options) : ITelemetryStep
         }
     }
 
-    /// <summary>Of the bytes that the collector takes, so that both give the same. Numbers are little-endian.</summary>
+    /// <summary>Hashes the same bytes as the OpenTelemetry Collector, so that both give the same result. Numbers are
+    /// little-endian.</summary>
     private static string HashOf(object? value)
     {
         byte[]? bytes = value switch
@@ -102,7 +103,7 @@ internal sealed class AttributesStep(AttributesOptions options) : ITelemetryStep
         return bytes is null ? "" : System.Convert.ToHexStringLower(SHA256.HashData(bytes));
     }
 
-    /// <summary>What cannot be converted stays.</summary>
+    /// <summary>Converts a value to the type. A value that cannot be converted is returned unchanged.</summary>
     private static object Convert(object value, string type)
     {
         const NumberStyles Whole = NumberStyles.AllowLeadingSign;

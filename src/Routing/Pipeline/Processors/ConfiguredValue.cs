@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>Values of the configuration as values of attributes.</summary>
+/// <summary>Converts values from the configuration to OTLP attribute values.</summary>
 internal static class ConfiguredValue
 {
     public static object? Of(Value? value) => value switch

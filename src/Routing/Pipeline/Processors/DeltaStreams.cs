@@ -7,21 +7,22 @@ using Weir.Routing.Pipeline.Ottl;
 namespace Weir.Routing.Pipeline.Processors;
 
 /// <summary>The points that were dropped from a request, with one metric's name for each reason.</summary>
-/// <param name="Streams">How many are tracked.</param>
+/// <param name="Streams">The number of streams that are tracked.</param>
 internal record struct DeltaResult(
     int OutOfOrder, string? OutOfOrderMetric, int OverLimit, string? OverLimitMetric, int Streams);
 
 /// <summary>The totals of delta metrics. A stream is a tenant, resource, scope, metric and set of attributes.</summary>
-/// <remarks>One caller at a time.</remarks>
+/// <remarks>Not thread-safe.</remarks>
 internal sealed class DeltaStreams(long bytesMax)
 {
     private const int TemporalityField = 2, MonotonicField = 3;
     private const ulong Delta = 1, Cumulative = 2;
 
-    /// <summary>A table entry with its share of spare capacity, and the header of an array.</summary>
+    /// <summary>The estimated overhead per stream: a table entry with its share of spare capacity, and the header of an
+    /// array.</summary>
     private const int EntryBytes = 128;
 
-    /// <summary>The table is searched for stale streams this often within <c>max_stale</c>.</summary>
+    /// <summary>The table is searched for stale streams this many times within <c>max_stale</c>.</summary>
     private const int Sweeps = 10;
 
     private readonly Dictionary<UInt128, (byte[] Total, TimeSpan SeenAt)> _streams = [];
@@ -30,14 +31,14 @@ internal sealed class DeltaStreams(long bytesMax)
     private long _bytes;
     private TimeSpan _sweptAt;
 
-    // Of the current request.
+    // The state of the request that is being processed.
     private DeltaToCumulativeOptions _options = new();
     private TimeSpan _now;
     private DeltaResult _result;
     private HashSet<string>? _summed;
 
     /// <summary>Replaces the deltas of a request with totals, and removes those that cannot be added.</summary>
-    /// <param name="now">Of a monotonic clock.</param>
+    /// <param name="now">A reading of a monotonic clock.</param>
     public DeltaResult Accumulate(TelemetryBatch batch, DeltaToCumulativeOptions options, TimeSpan now)
     {
         _options = options;
@@ -63,7 +64,7 @@ internal sealed class DeltaStreams(long bytesMax)
         return _result with { Streams = _streams.Count };
     }
 
-    /// <returns>False if it is a delta metric and has no point left.</returns>
+    /// <returns>False if the metric is a delta metric and has no point left.</returns>
     private bool Convert(OtlpMessage metric, UInt128 scopeKey)
     {
         var field = OttlField.PointsFieldOf(metric);
@@ -128,7 +129,7 @@ internal sealed class DeltaStreams(long bytesMax)
         }
     }
 
-    /// <summary>A sum, so that the order of the attributes does not matter.</summary>
+    /// <summary>Hashes attributes by adding their hashes, so that their order does not matter.</summary>
     private UInt128 HashAttributes(OtlpMessage? owner, int field)
     {
         UInt128 key = 0;
@@ -145,7 +146,7 @@ internal sealed class DeltaStreams(long bytesMax)
         return WireAttributes.KeyOf(_buffer.Written);
     }
 
-    /// <returns>Valid until the next call.</returns>
+    /// <returns>The encoded message, which is valid until the next call.</returns>
     private ReadOnlyMemory<byte> Encode(OtlpMessage message)
     {
         var length = message.Settle(out _);

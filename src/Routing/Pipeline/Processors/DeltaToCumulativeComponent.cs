@@ -28,15 +28,15 @@ internal sealed record DeltaToCumulativeOptions
 }
 
 /// <summary>Component <c>otelcol.processor.deltatocumulative</c>.</summary>
-/// <remarks>The receiver and the totals stay the same over reloads.</remarks>
+/// <remarks>The exported receiver and the totals are kept across reloads.</remarks>
 internal sealed class DeltaToCumulativeComponent(IComponentHost host)
     : Component<DeltaToCumulativeOptions>(host), ITelemetryReceiver
 {
-    /// <summary>Memory for totals: about 400,000 sums.</summary>
+    /// <summary>The memory limit for totals, which is enough for about 400,000 sums.</summary>
     private const long BytesMax = 64 * 1024 * 1024;
 
     private readonly Lock _gate = new();
-    private readonly DeltaStreams _streams = new(BytesMax); // guarded
+    private readonly DeltaStreams _streams = new(BytesMax); // guarded by _gate
     private readonly RecentFaults _faults = new(host);
     private volatile DeltaToCumulativeOptions _options = new();
 

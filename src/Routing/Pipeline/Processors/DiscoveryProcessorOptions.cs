@@ -78,7 +78,8 @@ internal sealed class DiscoveryStep : ITelemetryStep
         {
             var attributes =
                 OttlField.Find(OttlContext.Resource, "attributes")!.AttributesOf(record, OttlContext.Resource);
-            // Only the first: behind a gateway, the connection would give an unknown pod the gateway's labels.
+            // Only the first address that is present counts. Behind a gateway, falling back to the connection would
+            // give an unknown pod the gateway's labels.
             var address = _options.Associations.Select(association => AddressOf(association, attributes, sender))
                 .FirstOrDefault(found => !string.IsNullOrEmpty(found));
             if (address is null || !_byAddress.TryGetValue(address, out var target)) return;

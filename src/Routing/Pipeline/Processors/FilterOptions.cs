@@ -5,14 +5,14 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>What is done where a statement or condition has no value for a record. The record goes on as it is in any
-/// case: an error must not cost data.</summary>
+/// <summary>How to handle a statement or condition that fails for a record. In every mode the record is forwarded
+/// unchanged, because an error must not lose data.</summary>
 [AnyCase]
 public enum ErrorMode
 {
     Ignore,
 
-    /// <summary>Only counted.</summary>
+    /// <summary>The error is counted, but not logged.</summary>
     Silent,
     Propagate,
 }
@@ -61,7 +61,7 @@ public sealed record FilterOptions : IProcessorOptions, IValidated
             if (OttlProblems.Fits(problems, block, signal, context)) OttlProblems.Check(problems, block, text, context);
     }
 
-    /// <summary>The conditions with what each is asked about.</summary>
+    /// <summary>All conditions, each with its signal and context.</summary>
     internal IEnumerable<FilterCondition> All =>
     [
         .. Of("traces", OtlpSignal.Traces, OttlContext.Span, Traces.Spans),
@@ -133,7 +133,7 @@ public sealed record ConditionOptions
     [Argument("error_mode")]
     public ErrorMode ErrorMode { get; init; }
 
-    /// <param name="records">What the signal has: log records, spans or metrics.</param>
+    /// <param name="records">The context of the signal's records: log records, spans or metrics.</param>
     internal IEnumerable<FilterCondition> Of(string block, OtlpSignal signal, OttlContext records)
     {
         var ofBarePaths = Conditions.Select(text => OttlContexts.Infer(text, signal, records)).Append(records).Max();

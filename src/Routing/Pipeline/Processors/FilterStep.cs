@@ -3,10 +3,11 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>Removes what any condition of <c>otelcol.processor.filter</c> holds for.</summary>
+/// <summary>Removes the items that match any condition of <c>otelcol.processor.filter</c>.</summary>
 internal sealed class FilterStep(FilterOptions options) : ITelemetryStep
 {
-    /// <summary>Outer contexts first: what is in a resource that goes need not be asked.</summary>
+    /// <summary>The conditions by signal and context. Outer contexts come first, so that the records of a dropped
+    /// resource are not evaluated.</summary>
     private readonly (OtlpSignal Signal, OttlContext Context, Condition[] Conditions)[] _groups =
     [
         .. options.All.OrderBy(one => one.Context).GroupBy(one => (one.Signal, one.Context), one => new Condition(

@@ -3,12 +3,12 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>What is left of <c>otelcol.processor.batch</c>: it lets only some headers of a request go on, and limits
-/// how many combinations of values they have.</summary>
+/// <summary>The only part of <c>otelcol.processor.batch</c> that has an effect: it keeps only the configured headers of
+/// a request, and limits the number of combinations of their values.</summary>
 internal sealed class MetadataStep(BatchOptions options) : ITelemetryStep
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<ulong> _seen = []; // hashes: a sender chooses how long the values are
+    private readonly HashSet<ulong> _seen = []; // hashes, because the values from senders can be long
 
     public int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults) => 0;
 

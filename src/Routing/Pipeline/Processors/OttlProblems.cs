@@ -4,10 +4,11 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>Reports what of OTTL cannot be understood, when the configuration loads.</summary>
+/// <summary>Reports invalid OTTL statements and conditions when the configuration loads.</summary>
 internal static class OttlProblems
 {
-    /// <summary>Whether the signal has such a context. Its fields would be read from another message.</summary>
+    /// <summary>Checks that the context belongs to the signal, and reports a problem if not. Otherwise its fields would
+    /// be read from the wrong type of message.</summary>
     public static bool Fits(OptionProblems problems, string block, OtlpSignal signal, OttlContext context)
     {
         var own = OttlContexts.Of(signal);

@@ -25,7 +25,8 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
     [Argument("send_batch_size")]
     public long BatchSize { get; init; } = 2000;
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect: exporters merge requests up to 1 MiB, and split those that an endpoint rejects as too
+    /// large.</summary>
     [Argument("send_batch_max_size")]
     public long BatchSizeMax { get; init; } = DefaultSizeMax;
 
@@ -52,7 +53,8 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
     {
         foreach (var name in MetadataKeys.Where(RequestMetadata.IsSecret))
             problems.Warn("metadata_keys", $"{name} may hold a secret, so no receiver keeps it");
-        // Before Alloy 1.11 there was no limit by default: files of that time have a larger size and no limit.
+        // Before Alloy 1.11 there was no limit by default, so older files may set a larger send_batch_size without
+        // setting this limit.
         if (BatchSizeMax is > 0 and not DefaultSizeMax && BatchSizeMax < BatchSize)
             problems.Add("send_batch_max_size", "it must not be smaller than send_batch_size", "use 0 for no limit");
     }
@@ -70,19 +72,19 @@ public sealed record MemoryLimiterOptions : IProcessorOptions, IValidated
     [Argument("check_interval", Required = true)]
     public TimeSpan CheckInterval { get; init; }
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect: every queue has a limit in bytes, and applies backpressure when full.</summary>
     [Argument("limit")]
     public ByteSize Limit { get; init; }
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect: every queue has a limit in bytes, and applies backpressure when full.</summary>
     [Argument("spike_limit")]
     public ByteSize SpikeLimit { get; init; }
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect: every queue has a limit in bytes, and applies backpressure when full.</summary>
     [Argument("limit_percentage")]
     public int LimitPercentage { get; init; }
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect: every queue has a limit in bytes, and applies backpressure when full.</summary>
     [Argument("spike_limit_percentage")]
     public int SpikeLimitPercentage { get; init; }
 

@@ -6,28 +6,31 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>Adds data points of OTLP.</summary>
+/// <summary>Adds OTLP data points with delta temporality to their running totals.</summary>
 internal static class PointTotals
 {
-    // Fields of all points, of sums, of both histograms, of explicit ones, and of exponential ones.
+    // Field numbers, one line each for: all points, sums, both kinds of histograms, explicit histograms, and
+    // exponential histograms.
     private const int Start = 2, Time = 3;
     private const int AsDouble = 4, AsInteger = 6;
     private const int Count = 4, Sum = 5;
     private const int Counts = 6, Bounds = 7;
     private const int Scale = 6, ZeroCount = 7, Positive = 8, Negative = 9, ZeroThreshold = 14;
 
-    /// <summary>Exponential buckets for each sign, as in the OpenTelemetry SDKs.</summary>
+    /// <summary>The maximum number of exponential buckets for each sign, as in the OpenTelemetry SDKs.</summary>
     private const int BucketsMax = 160;
 
-    /// <summary>Whether the point only marks a gap.</summary>
+    /// <summary>Whether the point has the flag "no recorded value", and so only marks a gap.</summary>
     public static bool HasNoValue(PointKind kind, OtlpMessage point) =>
         (point.Number(kind == PointKind.Sum ? 8 : 10) & 1) != 0;
 
-    /// <summary>False for a retry of a point that the total includes, and for a point of an earlier process.</summary>
+    /// <summary>Whether the point is newer than the total. False for a retry of a point that the total includes, and
+    /// for a point of an earlier process.</summary>
     public static bool IsAfter(OtlpMessage point, OtlpMessage total) =>
         point.Number(Time) > total.Number(Time) && point.Number(Start) >= total.Number(Start);
 
-    /// <summary>Makes a delta the new total. If its bucket bounds have changed, the total starts again.</summary>
+    /// <summary>Adds the total to a delta point, which becomes the new total. If the bucket bounds have changed, the
+    /// total starts again.</summary>
     public static void Add(PointKind kind, OtlpMessage point, OtlpMessage total)
     {
         switch (kind)
@@ -74,7 +77,7 @@ internal static class PointTotals
     private static double GetNumber(OtlpMessage point) =>
         point.Has(AsInteger) ? (long)point.Number(AsInteger) : KeepFinite(point.Double(AsDouble));
 
-    /// <summary>One NaN would otherwise spoil all later totals.</summary>
+    /// <summary>Replaces NaN and infinity with 0, because one such value would spoil all later totals.</summary>
     private static double KeepFinite(double number) => double.IsFinite(number) ? number : 0;
 
     private static void AddStatistics(OtlpMessage point, OtlpMessage total, int minField, int maxField)
@@ -84,7 +87,7 @@ internal static class PointTotals
         Merge(maxField, Math.Max);
         point.SetFixed64(Count, point.Number(Count) + total.Number(Count));
 
-        // These fields are optional: one is known only if each side with observations has it.
+        // These fields are optional. The result has a field only if each side with observations has it.
         void Merge(int field, Func<double, double, double> merge)
         {
             if (total.Number(Count) == 0) return;
@@ -114,7 +117,7 @@ internal static class PointTotals
         if (point.Number(ZeroThreshold) != total.Number(ZeroThreshold)) return false;
         List<Bucket> positive = [.. ReadBuckets(point, Positive), .. ReadBuckets(total, Positive)];
         List<Bucket> negative = [.. ReadBuckets(point, Negative), .. ReadBuckets(total, Negative)];
-        // SDKs give a point without buckets any scale, which must not reduce the resolution of the total.
+        // SDKs may give a point without buckets an arbitrary scale, which must not reduce the resolution of the total.
         var scale = positive.Concat(negative).Select(bucket => bucket.Scale).DefaultIfEmpty(GetScale(total)).Min();
         while (GetRange(positive, scale).Length > BucketsMax || GetRange(negative, scale).Length > BucketsMax) scale--;
         point.SetVarint(Scale, Varint.ZigZag(scale));
@@ -158,7 +161,8 @@ internal static class PointTotals
 
     private readonly record struct Bucket(long Scale, long Index, ulong Observations)
     {
-        /// <summary>Each step down in scale joins two neighbours.</summary>
+        /// <summary>Returns the bucket's index at a lower scale. Each step down merges two neighbouring
+        /// buckets.</summary>
         public long GetIndex(long lowerScale) => Index >> (int)Math.Min(Scale - lowerScale, 63);
     }
 }

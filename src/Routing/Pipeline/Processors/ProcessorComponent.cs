@@ -6,14 +6,15 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>A pure step over requests: no I/O, no await, no clock.</summary>
+/// <summary>A pure processing step for OTLP requests, without I/O or awaits.</summary>
 public interface ITelemetryStep
 {
     /// <summary>Changes a request, or removes records from it.</summary>
-    /// <returns>Records that it has removed.</returns>
+    /// <returns>The number of records that were removed.</returns>
     int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults);
 
-    /// <summary>The same, for a step that also wants to know where a request came from.</summary>
+    /// <summary>Applies the step to a batch. A step that needs the request's sender or headers overrides this
+    /// method.</summary>
     int Apply(TelemetryBatch batch, StepFaults faults) => Apply(batch.Signal, batch.Open(), faults);
 }
 
@@ -22,14 +23,15 @@ public interface IProcessorOptions
 {
     TelemetryOutputOptions Output { get; }
 
-    /// <returns>Null where requests go on as they are.</returns>
+    /// <returns>Null if requests pass unchanged.</returns>
     ITelemetryStep? CreateStep();
 }
 
-/// <summary>Counts what a step could not do with a record, and says it once for each cause.</summary>
+/// <summary>Counts the records for which a statement or condition fails, and logs each failing statement
+/// once.</summary>
 public sealed class StepFaults(IComponentHost host)
 {
-    /// <summary>Causes that are remembered.</summary>
+    /// <summary>The maximum number of distinct statements that are logged.</summary>
     private const int CausesMax = 100;
 
     private readonly Lock _gate = new();
@@ -38,11 +40,11 @@ public sealed class StepFaults(IComponentHost host)
         "Records for which a statement or condition failed; they were forwarded unchanged.", "component_id")
         .With(host.Id);
 
-    /// <summary>The clock of whoever runs the step.</summary>
+    /// <summary>The clock for statements that use the current time.</summary>
     public TimeProvider Time => host.Time;
 
     /// <param name="cause">The statement.</param>
-    /// <param name="isSilent">Only counted.</param>
+    /// <param name="isSilent">Whether the failure is only counted, and not logged.</param>
     public void Add(string cause, string fault, bool isSilent = false)
     {
         _count.Increment();
@@ -58,8 +60,8 @@ public sealed class StepFaults(IComponentHost host)
     }
 }
 
-/// <summary>A component that changes or drops telemetry, on the loop of whoever sends.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <summary>A component that changes or drops telemetry. It runs on the sender's loop.</summary>
+/// <remarks>The exported receiver stays the same object across reloads.</remarks>
 public sealed class ProcessorComponent<TOptions>(IComponentHost host) : Component<TOptions>(host), ITelemetryReceiver
     where TOptions : class, IProcessorOptions
 {
@@ -92,7 +94,8 @@ public sealed class ProcessorComponent<TOptions>(IComponentHost host) : Componen
             {
                 var removed = step.Apply(batch, owner._faults);
                 owner.Events.Ledger.Dropped(batch, owner.Id, "", "processor", removed, 0);
-                // A stage that keeps lines has to see each checkpoint, to hold it back.
+                // An emptied batch must still be sent if a later stage holds lines, because that stage has to hold back
+                // each checkpoint.
                 if (removed > 0 && batch.Count == 0 && !_next.HoldsLines)
                 {
                     batch.Dispose();

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>Whether a record is what <c>include</c> or <c>exclude</c> describes.</summary>
+/// <summary>Tests whether a record matches an <c>include</c> or <c>exclude</c> block.</summary>
 internal sealed class RecordMatch(RecordMatchOptions options)
 {
     private const string ServiceName = "service.name";
@@ -17,10 +17,10 @@ internal sealed class RecordMatch(RecordMatchOptions options)
     private readonly (string Key, object? Value)[] _resources =
         [.. options.Resources.Select(one => (one.Key, ConfiguredValue.Of(one.Value)))];
 
-    /// <returns>Null where no severity has that name.</returns>
+    /// <returns>The severity number, or null if no severity has that name.</returns>
     public static long? SeverityOf(string name) => NumberOf("SEVERITY_NUMBER_", name);
 
-    /// <returns>Null where no kind of span has that name.</returns>
+    /// <returns>The number of the span kind, or null if no kind has that name.</returns>
     public static long? KindOf(string name) => NumberOf("SPAN_KIND_", name);
 
     public bool Matches(OtlpSignal signal, OttlRecord record, OtlpAttributes attributes)
@@ -65,7 +65,7 @@ internal sealed class RecordMatch(RecordMatchOptions options)
         return number == 0 ? severity.MatchesUndefined : number >= _severityMin;
     }
 
-    /// <returns>True where nothing is asked.</returns>
+    /// <returns>True if the text matches any of the wanted values, or if there are none.</returns>
     private bool Has(IReadOnlyList<string> wanted, Func<string> text)
     {
         if (wanted.Count == 0) return true;

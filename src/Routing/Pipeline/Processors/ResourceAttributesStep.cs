@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Ottl;
 namespace Weir.Routing.Pipeline.Processors;
 
 /// <summary>Gives every resource the same attributes.</summary>
-/// <param name="overrides">Whether those that it has are replaced.</param>
+/// <param name="overrides">Whether attributes that a resource already has are replaced.</param>
 public sealed class ResourceAttributesStep(IReadOnlyDictionary<string, string> attributes, bool overrides)
     : ITelemetryStep
 {

@@ -9,20 +9,20 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>How it is decided what is kept.</summary>
+/// <summary>The method by which the probabilistic sampler selects traces.</summary>
 public enum SamplingMode
 {
-    /// <summary>By the random part of the trace's id.</summary>
+    /// <summary>Samples by the random part of the trace id.</summary>
     Proportional,
 
-    /// <summary>Likewise.</summary>
+    /// <summary>Samples by the random part of the trace id, in the same way as <see cref="Proportional"/>.</summary>
     Equalizing,
 
-    /// <summary>By a hash of the id, or of an attribute.</summary>
+    /// <summary>Samples by a hash of the trace id or of an attribute.</summary>
     HashSeed,
 }
 
-/// <summary>What is hashed of a log record.</summary>
+/// <summary>The part of a log record by which it is sampled.</summary>
 public enum SampledAttribute
 {
     [Spelling("traceID")] TraceId,
@@ -89,7 +89,7 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
 /// <summary>Keeps a share of traces and log records; those of one trace are kept or dropped together.</summary>
 internal sealed class SamplerStep(SamplerOptions options) : ITelemetryStep
 {
-    private const int RandomBytes = 7; // at the end of a trace's id
+    private const int RandomBytes = 7; // at the end of a trace id
     private const double RandomValues = 1L << (RandomBytes * 8);
     private const int HashBuckets = 0x4000;
     private const string SpanPriority = "sampling.priority";
@@ -138,7 +138,7 @@ internal sealed class SamplerStep(SamplerOptions options) : ITelemetryStep
         return priority is null ? KeepsUnknown() : priority > 0;
     }
 
-    /// <summary>For what has nothing to decide by.</summary>
+    /// <summary>Decides about a record that has no trace id or attribute to sample by.</summary>
     private bool KeepsUnknown() => options.Percentage >= 100 || !options.FailsClosed;
 
     private bool KeepsTrace(byte[] trace, double percentage)
@@ -151,11 +151,12 @@ internal sealed class SamplerStep(SamplerOptions options) : ITelemetryStep
         return random >= (1 - percentage / 100) * RandomValues;
     }
 
-    // Whole buckets, as the collector counts them.
+    // The threshold is rounded down to whole buckets, as in the OpenTelemetry Collector.
     private bool KeepsHashed(byte[] source, double percentage) =>
         (HashOf(source) & (HashBuckets - 1)) < Math.Floor(percentage / 100 * HashBuckets);
 
-    /// <summary>FNV-1a of the seed and the source: what the collector takes, so that several of them agree.</summary>
+    /// <summary>Computes FNV-1a of the seed and the source, as the OpenTelemetry Collector does, so that all samplers
+    /// with the same seed agree.</summary>
     private uint HashOf(ReadOnlySpan<byte> source)
     {
         Span<byte> seed = stackalloc byte[sizeof(uint)];

@@ -65,8 +65,8 @@ public sealed record TransformOptions : IProcessorOptions, IValidated
         block, signal, options.Context, options.Conditions,
         [.. options.Statements.Select(text => (text, options.Context))], options.ErrorMode ?? ErrorMode);
 
-    /// <summary>They are one group, in the innermost context that any of them needs, so they share the
-    /// cache.</summary>
+    /// <summary>Puts all statements of a signal into one group, so that they share the cache. The group runs in the
+    /// innermost context that any of them needs.</summary>
     private StatementGroup[] Infer(OtlpSignal signal, IReadOnlyList<string> texts)
     {
         (string Text, OttlContext Context)[] all =
@@ -76,7 +76,8 @@ public sealed record TransformOptions : IProcessorOptions, IValidated
 }
 
 /// <summary>Statements that run one after the other for each record of a context.</summary>
-/// <param name="Statements">Each with the context in which it is read: the group's, or one around that.</param>
+/// <param name="Statements">The statements, each with the context in which it is parsed: that of the group, or an
+/// enclosing one.</param>
 internal sealed record StatementGroup(
     string Block, OtlpSignal Signal, OttlContext Context, IReadOnlyList<string> Conditions,
     IReadOnlyList<(string Text, OttlContext Context)> Statements, ErrorMode ErrorMode);

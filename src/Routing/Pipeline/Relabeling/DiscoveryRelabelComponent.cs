@@ -30,7 +30,8 @@ public sealed record DiscoveryRelabelExports
     public required RelabelRules Rules { get; init; }
 }
 
-/// <summary>Component <c>discovery.relabel</c>: works when its arguments change, and has nothing to run.</summary>
+/// <summary>Component <c>discovery.relabel</c>: relabels the targets whenever its arguments change. It does no
+/// background work.</summary>
 public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<DiscoveryRelabelOptions>(host)
 {
     private readonly TargetLog _targetLog = new(host.Events.Log, host.Id);
@@ -38,7 +39,8 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
     private int _targets;
     private int _kept;
 
-    /// <summary>The sources that use this component are known only once the whole configuration is loaded.</summary>
+    /// <summary>Reports the health again, because the sources that use this component are known only once the whole
+    /// configuration is loaded.</summary>
     public override Task RunAsync(CancellationToken cancel)
     {
         Report();
@@ -82,8 +84,9 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
         }
     }
 
-    /// <summary>Scrapes usually select pods or containers by an annotation, and many nodes have none with it. So this
-    /// is a warning only if another kind of source, such as one of logs, is left without targets.</summary>
+    /// <summary>Creates the fault for rules that drop all targets. Scrapes usually select pods or containers by an
+    /// annotation, which many nodes have none of. So this is a warning only if another kind of source, such as a log
+    /// source, is left without targets.</summary>
     private Fault CreateAllDropped()
     {
         var fault = DiscoveryFaults.AllDropped.Create().With("targets", _targets);
@@ -91,7 +94,7 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
         return isRoutine ? fault with { Level = FaultLevel.Note } : fault;
     }
 
-    /// <param name="id">Within a module, it begins with that module's path.</param>
+    /// <param name="id">The id of a component. Within a module, it begins with that module's path.</param>
     private static bool IsScrape(string id) =>
         id.AsSpan(id.LastIndexOf('/') + 1).StartsWith("prometheus.scrape.", StringComparison.Ordinal);
 }

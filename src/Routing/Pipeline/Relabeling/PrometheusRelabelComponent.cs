@@ -38,8 +38,8 @@ public sealed record PrometheusRelabelExports
     public required RelabelRules Rules { get; init; }
 }
 
-/// <summary>Component <c>prometheus.relabel</c>: changes or drops samples by their labels, on the
-/// loop of whoever sends.</summary>
+/// <summary>Component <c>prometheus.relabel</c>: changes or drops samples by their labels, on the sender's
+/// loop.</summary>
 public sealed class PrometheusRelabelComponent(IComponentHost host)
     : Component<PrometheusRelabelOptions>(host), ISamplesReceiver
 {

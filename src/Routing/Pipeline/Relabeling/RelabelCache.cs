@@ -2,10 +2,9 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Pipeline.Relabeling;
 
-/// <summary>
-/// What rules made of label sets: a set that was seen costs one look-up, and the same one again none.
-/// </summary>
-/// <remarks>Bounded: when full it is emptied. One user at a time.</remarks>
+/// <summary>Caches the results of relabeling rules. A known label set costs one lookup, and a repeat of the previous
+/// set costs none.</summary>
+/// <remarks>The cache is cleared when it is full. Not thread-safe.</remarks>
 public sealed class RelabelCache(RelabelRules rules, LabelSets sets, int sizeMax)
 {
     private readonly LabelSetTable<LabelSet?> _known = new();
@@ -18,13 +17,13 @@ public sealed class RelabelCache(RelabelRules rules, LabelSets sets, int sizeMax
 
     public int Count => _known.Count;
 
-    /// <summary>Answers found since the cache was made.</summary>
+    /// <summary>The number of cache hits since the cache was created.</summary>
     public long Hits { get; private set; }
 
-    /// <summary>Answers that had to be worked out.</summary>
+    /// <summary>The number of times that the rules had to be evaluated.</summary>
     public long Misses { get; private set; }
 
-    /// <returns>Null when a rule drops what has these labels.</returns>
+    /// <returns>The new labels, or null if a rule drops this label set.</returns>
     public LabelSet? Apply(LabelSet labels)
     {
         if (ReferenceEquals(labels, _last)) Hits++;
@@ -37,7 +36,7 @@ public sealed class RelabelCache(RelabelRules rules, LabelSets sets, int sizeMax
         return _lastResult;
     }
 
-    /// <summary>Counts a staleness marker. Once most series have ended, all answers are forgotten.</summary>
+    /// <summary>Counts a staleness marker. Once most series have ended, the cache is cleared.</summary>
     internal void NoteEnded()
     {
         _known.NoteEnded();

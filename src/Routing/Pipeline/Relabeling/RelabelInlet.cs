@@ -5,13 +5,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Relabeling;
 
-/// <summary>What inlets of a component that relabels follow, swapped whole.</summary>
-/// <param name="CacheSizeMax">Label sets whose outcome is remembered, for each source.</param>
-/// <param name="CacheAgeMax">What is remembered is forgotten after this; zero: never.</param>
+/// <summary>The settings that the inlets of a relabeling component use. A reload replaces the whole object.</summary>
+/// <param name="CacheSizeMax">The maximum number of cached label sets per source.</param>
+/// <param name="CacheAgeMax">The cache is cleared after this time. Zero means never.</param>
 internal sealed record RelabelSetting(RelabelRules Rules, int CacheSizeMax, TimeSpan CacheAgeMax = default);
 
-/// <summary>One source's way through a component that relabels.</summary>
-/// <param name="setting">Read once a batch; a changed one begins with an empty cache.</param>
+/// <summary>The inlet of one source into a relabeling component.</summary>
+/// <param name="setting">Called once per batch. A changed setting starts with an empty cache.</param>
 internal abstract class RelabelInlet<TBatch>(
     Func<RelabelSetting> setting, IComponentHost host, RelabelMetrics metrics, IInlet<TBatch> next) : IInlet<TBatch>
     where TBatch : IBatch
@@ -38,9 +38,10 @@ internal abstract class RelabelInlet<TBatch>(
         next.Dispose();
     }
 
-    /// <summary>Gives what the batch holds its new labels.</summary>
-    /// <param name="live">Receives, in order, what goes on: neither dropped by a rule nor left without labels.</param>
-    /// <returns>How much goes on.</returns>
+    /// <summary>Relabels the entries or samples of a batch.</summary>
+    /// <param name="live">Receives, in order, the indexes of the items that are kept: those that no rule drops and that
+    /// still have labels.</param>
+    /// <returns>The number of items that are kept.</returns>
     protected abstract int Apply(TBatch batch, RelabelCache cache, Span<int> live);
 
     protected abstract void Keep(TBatch batch, ReadOnlySpan<int> live);
@@ -74,7 +75,7 @@ internal abstract class RelabelInlet<TBatch>(
     }
 }
 
-/// <summary>One source's way through a <c>loki.relabel</c>.</summary>
+/// <summary>The inlet of one source into a <c>loki.relabel</c>.</summary>
 internal sealed class LogRelabelInlet(Func<RelabelSetting> setting, IComponentHost host, ILogsInlet next)
     : RelabelInlet<LogBatch>(setting, host, RelabelMetrics.OfLines(host.Events.Metrics, host.Id), next), ILogsInlet
 {
@@ -95,8 +96,8 @@ internal sealed class LogRelabelInlet(Func<RelabelSetting> setting, IComponentHo
     protected override void Keep(LogBatch batch, ReadOnlySpan<int> live) => batch.Keep(live);
 }
 
-/// <summary>One source's way through a <c>prometheus.relabel</c>. A marker of staleness is a sample like any other: it
-/// ends the series under its new labels.</summary>
+/// <summary>The inlet of one source into a <c>prometheus.relabel</c>. A staleness marker is relabeled like any other
+/// sample, so it ends the series under its new labels.</summary>
 internal sealed class SampleRelabelInlet(Func<RelabelSetting> setting, IComponentHost host, ISamplesInlet next)
     : RelabelInlet<SampleBatch>(setting, host, RelabelMetrics.OfSamples(host.Events.Metrics, host.Id), next),
         ISamplesInlet

@@ -2,13 +2,14 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Relabeling;
 
-/// <summary>What a component that relabels counts.</summary>
-/// <param name="Processed">What came.</param>
-/// <param name="Written">What it sent on; the rest was dropped by its rules or left without labels.</param>
-/// <param name="Size">Answers that its caches hold.</param>
+/// <summary>The metrics of a relabeling component.</summary>
+/// <param name="Processed">The entries or samples that were received.</param>
+/// <param name="Written">The entries or samples that were forwarded. The rest were dropped by a rule or left without
+/// labels.</param>
+/// <param name="Size">The number of label sets in the component's caches.</param>
 internal sealed record RelabelMetrics(Metric Processed, Metric Written, Metric Hits, Metric Misses, Metric Size)
 {
-    /// <summary>Under the names of Alloy's <c>loki.relabel</c>.</summary>
+    /// <summary>Creates the metrics under the names that Alloy's <c>loki.relabel</c> uses.</summary>
     public static RelabelMetrics OfLines(MetricRegistry metrics, string component)
     {
         return new RelabelMetrics(
@@ -23,7 +24,7 @@ internal sealed record RelabelMetrics(Metric Processed, Metric Written, Metric H
             metrics.Counter($"loki_relabel_{name}", help, "component_id").With(component);
     }
 
-    /// <summary>Under the names of Alloy's <c>prometheus.relabel</c>.</summary>
+    /// <summary>Creates the metrics under the names that Alloy's <c>prometheus.relabel</c> uses.</summary>
     public static RelabelMetrics OfSamples(MetricRegistry metrics, string component)
     {
         return new RelabelMetrics(

@@ -16,7 +16,7 @@ internal sealed class RelabelRule
     private readonly GoReplacement _target;
     private readonly string? _constant;
 
-    /// <exception cref="ComponentException">The pattern is none.</exception>
+    /// <exception cref="ComponentException">The regular expression is invalid.</exception>
     public RelabelRule(RuleOptions options)
     {
         _options = options;
@@ -31,7 +31,7 @@ internal sealed class RelabelRule
             _constant = options.Replacement;
     }
 
-    /// <returns>False when the rule drops what has these labels.</returns>
+    /// <returns>False if the rule drops these labels.</returns>
     public bool TryApply(Dictionary<string, string> labels)
     {
         switch (_options.Action)
@@ -66,7 +66,7 @@ internal sealed class RelabelRule
     public bool Reads(string name) => _options.Action switch
     {
         RelabelAction.LabelMap => _regex.IsMatch(name),
-        RelabelAction.LabelDrop or RelabelAction.LabelKeep => false, // hidden or not, nobody sees what nobody reads
+        RelabelAction.LabelDrop or RelabelAction.LabelKeep => false, // these actions only look at names
         RelabelAction.KeepEqual or RelabelAction.DropEqual when name == _options.TargetLabel => true,
         _ => _options.SourceLabels.Contains(name, StringComparer.Ordinal),
     };
@@ -94,9 +94,8 @@ internal sealed class RelabelRule
         Set(labels, target, value);
     }
 
-    /// <summary>
-    /// The last 8 bytes of the MD5 of the text, big-endian, modulo: the shard that Prometheus would choose.
-    /// </summary>
+    /// <summary>Computes the same shard as Prometheus' <c>hashmod</c>: the last 8 bytes of the text's MD5, big-endian,
+    /// modulo the rule's modulus.</summary>
     private string Shard(string text)
     {
         var hash = MD5.HashData(Encoding.UTF8.GetBytes(text));
@@ -106,7 +105,7 @@ internal sealed class RelabelRule
 
     private void ApplyToNames(Dictionary<string, string> labels)
     {
-        // By name, so that of two labels mapped to one name the same one always wins.
+        // Sorted by name, so that the same label always wins if two are mapped to one name.
         foreach (var (name, value) in labels.OrderBy(label => label.Key, StringComparer.Ordinal).ToArray())
         {
             var isMatch = _regex.IsMatch(name);

@@ -4,8 +4,9 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Routing.Pipeline.Relabeling;
 
-/// <summary>Rules of relabelling, in order: what <c>rules</c> exports and <c>relabel_rules</c> takes.</summary>
-/// <remarks>Immutable; any number of threads. Equal when the rules say the same.</remarks>
+/// <summary>An ordered list of relabeling rules. Components export it as <c>rules</c>, and accept it as
+/// <c>relabel_rules</c>.</summary>
+/// <remarks>Immutable and thread-safe. Two instances are equal if their rules are equal.</remarks>
 public sealed class RelabelRules : IEquatable<RelabelRules>
 {
     public static readonly RelabelRules Empty = new([]);
@@ -13,7 +14,7 @@ public sealed class RelabelRules : IEquatable<RelabelRules>
     private readonly RuleOptions[] _options;
     private readonly RelabelRule[] _rules;
 
-    /// <exception cref="ComponentException">A pattern is none.</exception>
+    /// <exception cref="ComponentException">A regular expression is invalid.</exception>
     public RelabelRules(IEnumerable<RuleOptions> rules)
     {
         _options = [.. rules];
@@ -24,8 +25,9 @@ public sealed class RelabelRules : IEquatable<RelabelRules>
 
     internal IReadOnlyList<RuleOptions> Options => _options;
 
-    /// <summary>Costs allocations: for lines, keep the answers (<see cref="RelabelCache"/>).</summary>
-    /// <returns>Null when a rule drops what has these labels.</returns>
+    /// <summary>Applies the rules to a label set. This allocates, so callers should cache the results for lines
+    /// (<see cref="RelabelCache"/>).</summary>
+    /// <returns>The new labels, or null if a rule drops this label set.</returns>
     public LabelSet? Apply(LabelSet labels, LabelSets sets)
     {
         if (_rules.Length == 0) return labels;
@@ -42,14 +44,15 @@ public sealed class RelabelRules : IEquatable<RelabelRules>
         foreach (var (name, value) in target)
             if (value.Length > 0) changed[name] = value;
 
-        // Rules can neither copy the mark into a label, nor remove it, as labelkeep would.
+        // The mark of a stopped container is hidden from the rules, so that they can neither copy it into a label nor
+        // remove it, as labelkeep would.
         var isStopped = changed.Remove(StoppedTargets.Label);
         if (!TryApply(changed)) return null;
         return isStopped ? StoppedTargets.Mark(changed) : changed;
     }
 
-    /// <summary>Whether what becomes of labels may depend on this one's value. A source with many labels asks, and
-    /// leaves out the others.</summary>
+    /// <summary>Whether the result of the rules may depend on the value of this label. A source with many labels uses
+    /// this to omit those that no rule reads.</summary>
     public bool Reads(string name)
     {
         foreach (var rule in _rules)

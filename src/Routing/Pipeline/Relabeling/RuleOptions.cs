@@ -26,7 +26,7 @@ public sealed record RuleOptions : IValidated
     private const string ReplacementDefault = "$1";
     private const string SeparatorDefault = ";";
 
-    // A name of letters, digits and underscores, in which groups may stand: ${1} or $name.
+    // Matches a label name of letters, digits and underscores that may refer to groups as ${1} or $name.
     private static readonly GoRegex TemplateOfName =
         GoRegex.Compile("^(?:(?:[a-zA-Z_]|\\$(?:\\{\\w+\\}|\\w+))+\\w*)+$");
 
@@ -76,7 +76,7 @@ public sealed record RuleOptions : IValidated
         CheckUnused(problems);
     }
 
-    /// <summary>Whether two rules say the same.</summary>
+    /// <summary>Whether two rules have the same arguments.</summary>
     public bool Equals(RuleOptions? other) =>
         other is not null && Action == other.Action && Modulus == other.Modulus && Regex == other.Regex
         && Replacement == other.Replacement && Separator == other.Separator && TargetLabel == other.TargetLabel
@@ -101,7 +101,7 @@ public sealed record RuleOptions : IValidated
                 "use letters, digits, underscores and groups such as ${1}, and do not start with a digit");
     }
 
-    /// <summary>Refuses what the action would silently ignore, as Prometheus does.</summary>
+    /// <summary>Rejects arguments that the action would silently ignore, as Prometheus does.</summary>
     private void CheckUnused(OptionProblems problems)
     {
         var isOnLabelNames = Action is RelabelAction.LabelDrop or RelabelAction.LabelKeep;

@@ -97,7 +97,7 @@ public sealed record StringAttributeOptions : IValidated
     }
 }
 
-/// <summary><c>rate_limiting</c> counts spans.</summary>
+/// <summary><c>rate_limiting</c> samples traces up to a number of spans per second.</summary>
 public sealed record RateLimitingOptions
 {
     /// <summary>Spans per second.</summary>
@@ -109,7 +109,7 @@ public sealed record RateLimitingOptions
     public long Burst { get; init; }
 }
 
-/// <summary><c>bytes_limiting</c> counts bytes.</summary>
+/// <summary><c>bytes_limiting</c> samples traces up to a number of bytes per second.</summary>
 public sealed record BytesLimitingOptions
 {
     /// <summary>Bytes per second.</summary>
@@ -121,7 +121,7 @@ public sealed record BytesLimitingOptions
     public long Burst { get; init; }
 }
 
-/// <summary><c>span_count</c> counts the spans of a trace.</summary>
+/// <summary><c>span_count</c> samples by the number of spans in a trace.</summary>
 public sealed record SpanCountOptions
 {
     /// <summary>Minimum number of spans.</summary>
@@ -140,7 +140,7 @@ public sealed record BooleanAttributeOptions
     [Argument("key", Required = true)]
     public string Key { get; init; } = "";
 
-    /// <summary>The value that it must have.</summary>
+    /// <summary>The value that the attribute must have.</summary>
     [Argument("value", Required = true)]
     public bool Value { get; init; }
 
@@ -173,7 +173,7 @@ public sealed record OttlConditionOptions : IValidated
     }
 }
 
-/// <summary><c>trace_state</c> looks at <c>tracestate</c> of spans.</summary>
+/// <summary><c>trace_state</c> samples by an entry in the <c>tracestate</c> of spans.</summary>
 public sealed record TraceStateOptions
 {
     /// <summary>Name of the entry.</summary>

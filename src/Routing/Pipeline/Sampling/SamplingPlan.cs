@@ -6,17 +6,18 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Sampling;
 
-/// <summary>The policies of a <c>otelcol.processor.tail_sampling</c>, ready to look at spans and to decide about
-/// traces.</summary>
-/// <remarks>One thread at a time.</remarks>
+/// <summary>The compiled policies of an <c>otelcol.processor.tail_sampling</c>. They collect facts from spans, and
+/// decide which traces are kept.</summary>
+/// <remarks>Not thread-safe.</remarks>
 public sealed class SamplingPlan
 {
-    /// <summary>Each has a bit.</summary>
+    /// <summary>The maximum number of span conditions, because each needs a bit of
+    /// <see cref="TraceSummary.Met"/>.</summary>
     internal const int ConditionsMax = 64;
 
-    private const int StartField = 7; // of a span, as the next
+    private const int StartField = 7; // both are fields of a span
     private const int EndField = 8;
-    private const string DefaultSalt = "default-hash-seed"; // that of the collector, so that several agree
+    private const string DefaultSalt = "default-hash-seed"; // the Collector's default, so that both agree
 
     private readonly TimeProvider _time;
     private readonly List<Predicate<OttlRecord>> _conditions = [];
@@ -25,13 +26,13 @@ public sealed class SamplingPlan
     public SamplingPlan(TailSamplingOptions options, TimeProvider time)
     {
         (Options, _time) = (options, time);
-        // Those that drop come first, so that sample_on_first_match does not pass them over.
+        // Drop policies come first, so that sample_on_first_match does not skip them.
         _policies = [.. options.Policies.OrderBy(policy => policy.Kind != TracePolicyKind.Drop).Select(Compile)];
     }
 
     internal TailSamplingOptions Options { get; }
 
-    /// <summary>Those that look at single spans.</summary>
+    /// <summary>Counts the policies that test individual spans.</summary>
     internal static int CountConditions(TailSamplingOptions options)
     {
         return options.Policies.Sum(Count);
@@ -40,7 +41,7 @@ public sealed class SamplingPlan
             (SpanConditions.Kinds.Contains(policy.Kind) ? 1 : 0) + policy.Parts.Sum(Count);
     }
 
-    /// <summary>Adds a span to what is known of its trace.</summary>
+    /// <summary>Adds a span to the summary of its trace.</summary>
     internal void Add(OttlRecord record, TraceSummary trace)
     {
         var span = record.Item;
@@ -121,7 +122,8 @@ public sealed class SamplingPlan
         return trace => Array.TrueForAll(parts, part => IsYes(part(trace))) ? vote : TraceVote.No;
     }
 
-    /// <summary>The first part that wants a trace decides, within its share of the rate.</summary>
+    /// <summary>Compiles a <c>composite</c> policy. The first sub-policy that matches a trace decides, within its share
+    /// of the rate.</summary>
     private TracePolicy OfParts(CompositePolicyOptions composite)
     {
         var defined = composite.Policies.Select(policy => policy.Name).ToList();
@@ -157,7 +159,7 @@ public sealed class SamplingPlan
         return trace => Vote(last > 0 && HashOf(salt, trace.Id) <= last);
     }
 
-    /// <summary>FNV-1a of 64 bits.</summary>
+    /// <summary>Computes the 64-bit FNV-1a of the salt and the trace id.</summary>
     private static ulong HashOf(byte[] salt, UInt128 id)
     {
         Span<byte> bytes = stackalloc byte[16];

@@ -4,10 +4,10 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Sampling;
 
-/// <summary>Makes conditions on spans of the arguments of policies.</summary>
+/// <summary>Creates predicates on individual spans from the arguments of sampling policies.</summary>
 internal static class SpanConditions
 {
-    /// <summary>Policies that look at single spans.</summary>
+    /// <summary>The kinds of policies that test individual spans.</summary>
     public static readonly TracePolicyKind[] Kinds =
     [
         TracePolicyKind.NumericAttribute, TracePolicyKind.StringAttribute, TracePolicyKind.BooleanAttribute,
@@ -15,7 +15,7 @@ internal static class SpanConditions
         TracePolicyKind.TraceFlags,
     ];
 
-    private const int TraceStateField = 3; // of a span, as the next
+    private const int TraceStateField = 3; // this and the next four are fields of a span
     private const int AttributesField = 9;
     private const int EventsField = 11;
     private const int StatusField = 15;
@@ -23,7 +23,7 @@ internal static class SpanConditions
     private const int CodeField = 3; // of a status
     private const ulong SampledFlag = 1;
 
-    /// <returns>Null where the policy does not look at single spans.</returns>
+    /// <returns>Null if the policy does not test individual spans.</returns>
     public static Predicate<OttlRecord>? Of(SubPolicyOptions policy) => policy.Arguments switch
     {
         NumericAttributeOptions number => OfAttribute(number.Key, value => value switch

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Pipeline.Sampling;
 
-/// <summary>What a policy votes by.</summary>
+/// <summary>The type of a tail sampling policy.</summary>
 public enum TracePolicyKind : byte
 {
     AlwaysSample,
@@ -18,7 +18,7 @@ public enum TracePolicyKind : byte
     OttlCondition,
     TraceState,
 
-    /// <summary>The sampled flag of a span.</summary>
+    /// <summary>Samples traces with a span that has the sampled flag.</summary>
     TraceFlags,
     And,
     Not,
@@ -39,19 +39,19 @@ public record SubPolicyOptions : IValidated
     [Argument("type", Required = true)]
     public TracePolicyKind Kind { get; init; }
 
-    /// <summary>Wants traces that took long.</summary>
+    /// <summary>Samples traces by their duration.</summary>
     [Block("latency")]
     public LatencyPolicyOptions? Latency { get; init; }
 
-    /// <summary>Wants traces with a number in a range.</summary>
+    /// <summary>Samples traces with a numeric attribute in a range.</summary>
     [Block("numeric_attribute")]
     public NumericAttributeOptions? NumericAttribute { get; init; }
 
-    /// <summary>Wants a share of all traces.</summary>
+    /// <summary>Samples a percentage of all traces.</summary>
     [Block("probabilistic")]
     public ProbabilisticPolicyOptions? Probabilistic { get; init; }
 
-    /// <summary>Wants traces with a span of such a status.</summary>
+    /// <summary>Samples traces that have a span with one of the given statuses.</summary>
     [Block("status_code")]
     public StatusCodeOptions? StatusCode { get; init; }
 
@@ -67,7 +67,7 @@ public record SubPolicyOptions : IValidated
     [Block("bytes_limiting")]
     public BytesLimitingOptions? BytesLimiting { get; init; }
 
-    /// <summary>Wants traces with so many spans.</summary>
+    /// <summary>Samples traces by their number of spans.</summary>
     [Block("span_count")]
     public SpanCountOptions? SpanCount { get; init; }
 
@@ -75,7 +75,7 @@ public record SubPolicyOptions : IValidated
     [Block("boolean_attribute")]
     public BooleanAttributeOptions? BooleanAttribute { get; init; }
 
-    /// <summary>Wants traces with a span or event that meets a condition in OTTL.</summary>
+    /// <summary>Samples traces with a span or event that meets an OTTL condition.</summary>
     [Block("ottl_condition")]
     public OttlConditionOptions? OttlCondition { get; init; }
 
@@ -83,7 +83,7 @@ public record SubPolicyOptions : IValidated
     [Block("trace_state")]
     public TraceStateOptions? TraceState { get; init; }
 
-    /// <summary>The block that goes with the type; null where it is missing.</summary>
+    /// <summary>The block with the arguments for the policy's type. Null if it is missing.</summary>
     internal virtual object? Arguments => Kind switch
     {
         TracePolicyKind.Latency => Latency,
@@ -152,7 +152,7 @@ public sealed record TracePolicyOptions : CompositePartOptions
             .. Composite?.Policies ?? []];
 }
 
-/// <summary><c>and</c> joins policies.</summary>
+/// <summary><c>and</c> samples traces that match all of its policies.</summary>
 public sealed record AndPolicyOptions
 {
     /// <summary>Policies that must all match.</summary>
@@ -160,7 +160,7 @@ public sealed record AndPolicyOptions
     public IReadOnlyList<SubPolicyOptions> Policies { get; init; } = [];
 }
 
-/// <summary><c>not</c> turns a policy round.</summary>
+/// <summary><c>not</c> inverts a policy.</summary>
 public sealed record NotPolicyOptions
 {
     /// <summary>The policy to invert.</summary>
@@ -168,7 +168,7 @@ public sealed record NotPolicyOptions
     public SubPolicyOptions Policy { get; init; } = new();
 }
 
-/// <summary><c>drop</c> joins policies for traces that nobody needs.</summary>
+/// <summary><c>drop</c> drops traces that match all of its policies.</summary>
 public sealed record DropPolicyOptions
 {
     /// <summary>Policies that must all match for a trace to be dropped.</summary>
@@ -191,7 +191,7 @@ public sealed record CompositePolicyOptions : IValidated
     [Block("composite_sub_policy")]
     public IReadOnlyList<CompositePartOptions> Policies { get; init; } = [];
 
-    /// <summary>Part of a policy. Without it, all have equal parts.</summary>
+    /// <summary>The share of the rate that one policy gets. Without it, a policy gets an equal share.</summary>
     [Block("rate_allocation")]
     public IReadOnlyList<RateAllocationOptions> Allocations { get; init; } = [];
 

@@ -1,14 +1,15 @@
 namespace Weir.Routing.Pipeline.Sampling;
 
-/// <summary>What policies ask of a trace, gathered from its spans. The spans themselves are not kept.</summary>
+/// <summary>The facts that policies need about a trace, collected from its spans. The spans themselves are not
+/// kept.</summary>
 internal sealed class TraceSummary(UInt128 id)
 {
     public UInt128 Id => id;
 
-    /// <summary>Earliest start of a span, nanoseconds since the Unix epoch, as the next.</summary>
+    /// <summary>The earliest start of a span, in nanoseconds since the Unix epoch.</summary>
     public long Start { get; set; } = long.MaxValue;
 
-    /// <summary>Latest end.</summary>
+    /// <summary>The latest end of a span, in nanoseconds since the Unix epoch.</summary>
     public long End { get; set; }
 
     public int Spans { get; set; }
@@ -19,32 +20,32 @@ internal sealed class TraceSummary(UInt128 id)
     public ulong Met { get; set; }
 }
 
-/// <summary>What a policy says of a trace.</summary>
+/// <summary>The decision of one policy about a trace.</summary>
 internal enum TraceVote : byte
 {
     No,
     Yes,
 
-    /// <summary>Of an inverted policy: no other one can overrule it.</summary>
+    /// <summary>An inverted policy rejects the trace. No other policy can overrule this.</summary>
     InvertedNo,
 
-    /// <summary>Of an inverted policy: counts where no other one says no.</summary>
+    /// <summary>An inverted policy accepts the trace. This counts only if no other policy votes no.</summary>
     InvertedYes,
     Drop,
 }
 
 internal delegate TraceVote TracePolicy(TraceSummary trace);
 
-/// <summary>So much a second, and a burst after a quiet time.</summary>
+/// <summary>A token bucket that refills at a rate per second, up to a burst size.</summary>
 internal sealed class RateBudget(long perSecond, long burst, TimeProvider time)
 {
-    private const int BurstSeconds = 2; // where nothing else is said
+    private const int BurstSeconds = 2; // if no burst is configured
 
     private readonly double _most = burst > 0 ? burst : BurstSeconds * perSecond;
     private double _left = burst > 0 ? burst : BurstSeconds * perSecond;
     private long _at = time.GetTimestamp();
 
-    /// <returns>False, and nothing is taken, where less is left.</returns>
+    /// <returns>False if fewer tokens are left. Nothing is taken then.</returns>
     public bool TryTake(long amount)
     {
         _left = Math.Min(_most, _left + time.GetElapsedTime(_at).TotalSeconds * perSecond);

@@ -4,24 +4,24 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Sampling;
 
-/// <summary>What is known of traces whose spans have come, and what was decided about them.</summary>
-/// <remarks>Any number of threads. A trace takes some hundred bytes, whatever its spans are.</remarks>
+/// <summary>Tracks the traces whose spans have arrived, and the sampling decision for each.</summary>
+/// <remarks>Thread-safe. A trace takes a few hundred bytes, regardless of its spans.</remarks>
 public sealed class TraceTable(TimeProvider time)
 {
     private const int ResourcesField = 1; // of a request
     private const int ScopesField = 2; // of a resource's records
     private const int SpansField = 2; // of a scope's
-    private const int TraceIdField = 1; // of a span, as the next
+    private const int TraceIdField = 1; // both are fields of a span
     private const int ParentField = 4;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<UInt128, Trace> _traces = [];
-    private readonly Queue<Trace> _undecided = new(); // oldest first; some are decided meanwhile
-    private readonly Queue<Trace> _kept = new(); // decided, oldest first, as the next
+    private readonly Queue<Trace> _undecided = new(); // oldest first; some may have been decided since
+    private readonly Queue<Trace> _kept = new(); // decided traces, oldest first, as in _dropped
     private readonly Queue<Trace> _dropped = new();
     private int _undecidedCount;
 
-    /// <summary>Takes note of the spans of a request that has come.</summary>
+    /// <summary>Adds the spans of a received request to the summaries of their traces.</summary>
     public void See(OtlpMessage request, SamplingPlan plan)
     {
         lock (_gate)
@@ -32,7 +32,7 @@ public sealed class TraceTable(TimeProvider time)
         }
     }
 
-    /// <summary>How long the traces of a request still wait for spans.</summary>
+    /// <summary>Returns how long it is until all traces of a request are due for a decision.</summary>
     public TimeSpan UntilDecided(OtlpMessage request)
     {
         var longest = TimeSpan.Zero;
@@ -48,9 +48,11 @@ public sealed class TraceTable(TimeProvider time)
         return longest;
     }
 
-    /// <summary>Removes the spans of traces that are not kept. What still waits for spans is decided now.</summary>
-    /// <param name="plan">For traces that were forgotten: they are decided by this request alone.</param>
-    /// <returns>Spans that are gone.</returns>
+    /// <summary>Removes the spans of traces that are not sampled. Traces that are still undecided are decided
+    /// now.</summary>
+    /// <param name="plan">The plan for traces that are no longer in the table. They are decided from this request
+    /// alone.</param>
+    /// <returns>The number of spans that were removed.</returns>
     public int RemoveDropped(OtlpMessage request, SamplingPlan plan)
     {
         lock (_gate)
@@ -143,18 +145,18 @@ public sealed class TraceTable(TimeProvider time)
     {
         public UInt128 Id => id;
 
-        /// <summary>By which it is decided, also after a reload.</summary>
+        /// <summary>The plan that decides about the trace, even after a reload.</summary>
         public SamplingPlan Plan => plan;
 
-        /// <summary>Null once it is decided.</summary>
+        /// <summary>Null once the trace is decided.</summary>
         public TraceSummary? Summary { get; set; } = new(id);
 
-        /// <summary>When its first span came, as a time stamp of the clock.</summary>
+        /// <summary>When the first span arrived, from <see cref="TimeProvider.GetTimestamp"/>.</summary>
         public long SeenAt { get; init; }
 
         public long? RootSeenAt { get; set; }
 
-        /// <summary>Nothing was known of it any more when its spans came out of the spool.</summary>
+        /// <summary>Whether the trace was no longer in the table when its spans were read from the spool.</summary>
         public bool IsForgotten { get; set; }
 
         public bool IsKept { get; set; }

@@ -10,8 +10,8 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
-/// <summary>Makes the labels of a series that a target exposes for the first time: those of the page and those of the
-/// target, checked against the limits.</summary>
+/// <summary>Builds the labels of a newly scraped series from its exposed labels and the target's labels, and checks
+/// them against the limits.</summary>
 internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules rules)
 {
     private const string Exported = "exported_";
@@ -20,7 +20,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
     private readonly List<Label> _last = [];
     private readonly List<string> _emptyNames = [];
 
-    /// <returns>Null when the series cannot be taken; no labels when a rule drops it.</returns>
+    /// <returns>Null if the series is invalid or exceeds a limit. An empty set if a relabeling rule drops it.</returns>
     public LabelSet? Create(in ExposedSample sample, out string problem)
     {
         _last.Clear();
@@ -29,7 +29,8 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         _emptyNames.Clear();
         var reader = new SeriesReader(sample.Series);
         problem = "";
-        // Prometheus goes by the last type, also where it is another metric's. Another bound would be another series.
+        // Prometheus uses the last declared type, even if it belongs to another metric. Weir does the same, because a
+        // differently formatted bound would be another series.
         var type = sample.Type == MetricType.Unknown ? sample.TypeAbove : sample.Type;
         while (problem.Length == 0 && reader.TryRead()) problem = Read(reader.Name, reader.Value, type);
         if (reader.Problem.Length > 0) problem = reader.Problem;
@@ -62,7 +63,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         var before = _labels.Count < _last.Count ? _last[_labels.Count] : default;
         var label = new Label(TextOf(name, before.Name), TextOf(value, before.Value));
         if (IndexOf(label.Name) >= 0) return $"the label {label.Name} occurs twice";
-        // Prometheus writes the bounds of all formats alike, so that a series stays one when the format changes.
+        // Prometheus normalizes bounds in all formats, so that a series keeps its identity when the format changes.
         if ((label.Name == "le" && type is MetricType.Histogram or MetricType.GaugeHistogram)
             || (label.Name == "quantile" && type == MetricType.Summary))
         {
@@ -122,7 +123,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         }
     }
 
-    /// <returns>False: the series is dropped.</returns>
+    /// <returns>False if the rules drop the series.</returns>
     private bool TryRelabel(RelabelRules more, out string problem)
     {
         problem = "";

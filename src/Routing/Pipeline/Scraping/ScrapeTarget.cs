@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
-/// <summary>What a component says of all its targets; labels of a target go before it.</summary>
+/// <summary>A component's scrape settings for all its targets. The labels of a target override them.</summary>
 public sealed record TargetDefaults
 {
     public required string JobName { get; init; }
@@ -15,7 +15,7 @@ public sealed record TargetDefaults
 
     public string MetricsPath { get; init; } = "/metrics";
 
-    /// <summary>Of the query, by name.</summary>
+    /// <summary>The query parameters, by name.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Parameters { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
@@ -23,14 +23,15 @@ public sealed record TargetDefaults
 
     public TimeSpan Timeout { get; init; } = TimeoutMax;
 
-    /// <summary>Of a scrape for which no timeout is set.</summary>
+    /// <summary>The timeout of a scrape for which none is configured.</summary>
     public static TimeSpan TimeoutMax { get; } = TimeSpan.FromSeconds(10);
 }
 
 /// <summary>A target: where it is scraped, how often, and what its series are labelled with.</summary>
 /// <param name="Address">Host and port, as discovery found them.</param>
-/// <param name="Path">Of the page, without the query.</param>
-/// <param name="Labels">With <c>job</c> and <c>instance</c>, without those that begin with <c>__</c>.</param>
+/// <param name="Path">The URL path, without the query.</param>
+/// <param name="Labels">The target's labels, including <c>job</c> and <c>instance</c>, but without those that begin
+/// with <c>__</c>.</param>
 public sealed record ScrapeTarget(
     string Address, string Path, Uri Url, LabelSet Labels, TimeSpan Interval, TimeSpan Timeout)
 {
@@ -40,7 +41,7 @@ public sealed record ScrapeTarget(
     internal DisplayUrl Shown => new(Url.AbsoluteUri);
 
     /// <summary>Reads a target's labels as Prometheus does.</summary>
-    /// <returns>Null when it cannot be scraped.</returns>
+    /// <returns>Null if the target cannot be scraped.</returns>
     public static ScrapeTarget? Create(
         IReadOnlyDictionary<string, string> labels, TargetDefaults defaults, LabelSets sets, out string problem)
     {
@@ -96,7 +97,8 @@ public sealed record ScrapeTarget(
         (path.StartsWith('/') ? path : "/" + path).Replace("%", "%25", StringComparison.Ordinal)
         .Replace("?", "%3F", StringComparison.Ordinal).Replace("#", "%23", StringComparison.Ordinal);
 
-    /// <summary>The arguments' parameters; <c>__param_x</c> replaces the first value of <c>x</c>.</summary>
+    /// <summary>Builds the query string from the configured parameters. A label <c>__param_x</c> replaces the first
+    /// value of <c>x</c>.</summary>
     private static string QueryOf(IReadOnlyDictionary<string, string> labels, TargetDefaults defaults)
     {
         var parameters = new SortedDictionary<string, List<string>>(StringComparer.Ordinal);

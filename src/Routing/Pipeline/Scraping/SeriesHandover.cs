@@ -9,7 +9,8 @@ namespace Weir.Routing.Pipeline.Scraping;
 /// every rejected marker would be a dead letter, so Weir leaves them out itself.</remarks>
 internal sealed class SeriesHandover
 {
-    /// <summary>Scrape intervals that a series waits: one until a new target is due, and one for its scrape.</summary>
+    /// <summary>How many scrape intervals an offered series waits for a claim: one until a new target is due, and one
+    /// for its scrape.</summary>
     public const int IntervalsMax = 2;
 
     private readonly ConcurrentDictionary<LabelSet, IReadOnlyList<LabelSet>> _offers = new();

@@ -4,51 +4,51 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
-/// <summary>What is known of a series that a target has exposed.</summary>
+/// <summary>The cached state of a series that a target has exposed.</summary>
 internal struct KnownSeries
 {
-    /// <summary>Of the bytes with which a page begins the line of the series.</summary>
+    /// <summary>The hash of the series' name and labels, exactly as the target wrote them.</summary>
     public UInt128 Hash;
 
-    /// <summary>The next series with the same bucket; -1 at the end.</summary>
+    /// <summary>The index of the next series in the same bucket, or -1 at the end.</summary>
     public int Next;
 
-    /// <summary>The series that had the same labels first, in another order; its own place where there is
-    /// none.</summary>
+    /// <summary>The index of the first series with the same labels, which may have had them in another order. If there
+    /// is no earlier one, this series' own index.</summary>
     public int First;
 
-    /// <summary>With the target's labels; null until they are made.</summary>
+    /// <summary>The final labels, including those of the target. Null until they are built.</summary>
     public LabelSet? Labels;
 
-    /// <summary>Number of the scrape that had it last.</summary>
+    /// <summary>The number of the last scrape that contained the series.</summary>
     public int Scrape;
 
-    /// <summary>Of the exemplars that were sent last.</summary>
+    /// <summary>The hash of the exemplars that were sent last.</summary>
     public ulong Exemplars;
 
-    /// <summary>It was sent, and not marked stale since.</summary>
+    /// <summary>Whether the series was sent, and has not been marked stale since.</summary>
     public bool IsLive;
 }
 
-/// <summary>The series of one target. A 128-bit hash stands for the text of a series, which would take a quarter of its
-/// memory.</summary>
+/// <summary>The series of one target. Each is identified by a 128-bit hash instead of its text, which would take a
+/// quarter of the series' memory.</summary>
 /// <seealso href="docs/decisions/0024-samples.md"/>
 internal sealed class SeriesTable
 {
     private const int SeriesAtFirst = 64;
 
-    // A page must not be able to choose series that share a bucket or a hash.
+    // The seed is random, so that a target cannot provoke collisions.
     private readonly long _seed = Random.Shared.NextInt64();
     private KnownSeries[] _series = new KnownSeries[SeriesAtFirst];
     private int[] _buckets = NewBuckets(SeriesAtFirst);
-    private int _expected; // a page has its series in the same order each time
+    private int _expected; // a target lists its series in the same order each time
 
     public int Count { get; private set; }
 
     public Span<KnownSeries> All => _series.AsSpan(0, Count);
 
     /// <summary>Finds a series, or adds it without labels.</summary>
-    /// <returns>Its place in <see cref="All"/>, which holds until <see cref="Compact"/>.</returns>
+    /// <returns>The index of the series in <see cref="All"/>, which is valid until <see cref="Compact"/>.</returns>
     public int Find(ReadOnlySpan<byte> text)
     {
         var hash = XxHash128.HashToUInt128(text, _seed);
@@ -57,7 +57,7 @@ internal sealed class SeriesTable
         return at;
     }
 
-    /// <summary>Forgets what no scrape since <paramref name="oldest"/> has had.</summary>
+    /// <summary>Removes the series that no scrape since <paramref name="oldest"/> has contained.</summary>
     public void Compact(int oldest)
     {
         var before = All;
@@ -66,8 +66,8 @@ internal sealed class SeriesTable
         _buckets = NewBuckets(SeriesAtFirst);
         foreach (ref readonly var known in before)
         {
-            if (known.Scrape < oldest) continue; // nor has a series any that is there in another order
-            var at = Add(known.Hash); // before the array is taken: it may grow
+            if (known.Scrape < oldest) continue; // also drops aliases with another label order
+            var at = Add(known.Hash); // first, because Add may replace the array
             ref var kept = ref _series[at];
             (kept.Labels, kept.Scrape, kept.Exemplars, kept.IsLive) =
                 (known.Labels, known.Scrape, known.Exemplars, known.IsLive);

@@ -4,49 +4,55 @@ using Weir.Protocol.Prometheus;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
-/// <summary>What a scrape found, as its report series have it.</summary>
+/// <summary>The counts of one scrape, for its report series such as <c>scrape_samples_scraped</c>.</summary>
 public struct ScrapeCounts
 {
-    /// <summary>Samples of the page.</summary>
+    /// <summary>The samples in the response.</summary>
     public int Scraped { get; set; }
 
     /// <summary>Samples that are sent on.</summary>
     public int Kept { get; set; }
 
-    /// <summary>Series that the scrape before did not have.</summary>
+    /// <summary>The series that the previous scrape did not have.</summary>
     public int SeriesAdded { get; set; }
 
-    /// <summary>Samples left out because the page had the series already.</summary>
+    /// <summary>The samples that were skipped because the response already had their series.</summary>
     public int Duplicates { get; set; }
 
-    /// <summary>Samples left out because their time is too far off.</summary>
+    /// <summary>The samples that were skipped because their timestamp is too old or too far in the future.</summary>
     public int OutOfBounds { get; set; }
 
     /// <summary>Samples that a rule dropped.</summary>
     internal int Dropped { get; set; }
 }
 
-/// <summary>Turns the pages of one target into batches, and marks series stale that have ended.</summary>
-/// <remarks>Not for use from two threads at once. A page is <see cref="Begin"/>, the samples, then <see cref="End"/> or
-/// <see cref="Fail"/>.</remarks>
+/// <summary>Converts the scrape responses of one target to batches, and adds staleness markers for series that have
+/// ended.</summary>
+/// <remarks>Not thread-safe. For each scrape, call <see cref="Begin"/>, add the samples, and then call
+/// <see cref="End"/> or <see cref="Fail"/>.</remarks>
 public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules rules) : ISampleSink
 {
-    /// <summary>Samples of one page at the most, whatever the limits say: series take about 300 bytes each.</summary>
+    /// <summary>The maximum number of samples in one response, regardless of the configured limits. Each series takes
+    /// about 300 bytes.</summary>
     public const int SamplesMax = 1_000_000;
 
-    /// <summary>80 KB: below what the runtime keeps as a large object.</summary>
+    /// <summary>This many samples take 80 KB, which keeps a batch off the large object heap.</summary>
     private const int BatchSamplesMax = 2048;
 
-    /// <summary>A series that returns sooner, as behind a load balancer, keeps its labels.</summary>
+    /// <summary>A series that returns within this many scrapes, as happens behind a load balancer, keeps its cached
+    /// labels.</summary>
     private const int AbsentScrapesMax = 8;
 
-    /// <summary>Copying the table pays off once this part of it has ended.</summary>
+    /// <summary>The table is compacted once more than 1/16 of its series are absent. Below that, the copy does not pay
+    /// off.</summary>
     private const int AbsentPart = 16;
 
-    /// <summary>As in Prometheus: a sample from further ahead would keep later ones out.</summary>
+    /// <summary>How far in the future a timestamp may be, as in Prometheus. A sample from further ahead would make
+    /// later samples out of order.</summary>
     private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
 
-    /// <summary>No store takes samples older than this, and one of them can have a whole request refused.</summary>
+    /// <summary>No backend accepts samples older than this, and a single one can get a whole request
+    /// rejected.</summary>
     private static readonly TimeSpan BehindMax = TimeSpan.FromDays(30);
 
     private readonly SeriesTable _table = new();
@@ -54,22 +60,22 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private readonly Dictionary<string, LabelSet> _reports = new(StringComparer.Ordinal);
     private readonly List<int> _appeared = [];
     private List<SampleBatch> _batches = [];
-    private Dictionary<LabelSet, int>? _places; // by labels in any order; there while a page has new series
+    private Dictionary<LabelSet, int>? _places; // indexes by labels; null unless the scrape has new series
     private ScrapeCounts _counts;
     private long _now;
-    private long _before = rules.StartsAfter; // the last page; no sample may be older than those that it had
+    private long _before = rules.StartsAfter; // time of the previous scrape; no sample may be older
     private int _scrape;
     private int _live;
     private int _liveSeen;
-    private int _pageSeries; // of the last page that could be used
+    private int _pageSeries; // the number of series in the last successful scrape
 
-    /// <summary>Series whose labels are kept, those that ended lately among them.</summary>
+    /// <summary>The number of series whose labels are cached, including those that ended recently.</summary>
     public int SeriesKnown => _table.Count;
 
-    /// <summary>The page has more samples than the target may have.</summary>
+    /// <summary>Whether the response has more samples than the limit allows.</summary>
     public bool HasTooMany { get; private set; }
 
-    /// <summary>Why the page as a whole is refused; "" while it is not.</summary>
+    /// <summary>Why the whole scrape is rejected. Empty if it is not.</summary>
     public string Problem { get; private set; } = "";
 
     /// <summary>Always empty, because the text of a series is not kept.</summary>
@@ -93,7 +99,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     public bool Add(in ExposedSample sample)
     {
         _counts.Scraped++;
-        if (HasTooMany) return true; // the report says how many there are
+        if (HasTooMany) return true; // keep counting for the report
         var at = _table.Find(sample.Series);
         if (_table.All[at].Labels is null && !TryAddSeries(at, sample)) return false;
         at = _table.All[at].First;
@@ -134,14 +140,14 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         if (rules.HonorsMetadata) BatchWithRoom().Describe(metadata);
     }
 
-    /// <summary>The page was read whole: series that it did not have any more are marked stale.</summary>
+    /// <summary>Ends a successful scrape, and marks the series stale that it no longer contained.</summary>
     public ScrapeCounts End()
     {
         foreach (var at in _appeared) _table.All[at].IsLive = true;
         if (_liveSeen < _live) MarkStale(except: _scrape);
         _live = _liveSeen + _appeared.Count;
         _counts.SeriesAdded = _appeared.Count;
-        // Series that come and go: their labels are kept for a while, but not for good.
+        // The labels of series that come and go are cached for a while, but not forever.
         _pageSeries = _counts.Kept + _counts.Dropped;
         if (_table.Count > 2 * _pageSeries + 1024) _table.Compact(_scrape);
         else if (_scrape % AbsentScrapesMax == 0) ForgetAbsent();
@@ -149,7 +155,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         return _counts;
     }
 
-    /// <summary>There is no page that can be used: nothing of it is sent, and all series are marked stale.</summary>
+    /// <summary>Ends a failed scrape. None of its samples are sent, and all series are marked stale.</summary>
     public ScrapeCounts Fail()
     {
         foreach (var batch in _batches) batch.Dispose();
@@ -163,7 +169,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         return _counts with { Kept = 0, SeriesAdded = 0 };
     }
 
-    /// <summary>Adds a sample about the scrape itself: <c>up</c>.</summary>
+    /// <summary>Adds a sample about the scrape itself, such as <c>up</c>.</summary>
     public void Report(string name, double value)
     {
         if (!_reports.TryGetValue(name, out var labels))
@@ -171,7 +177,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         BatchWithRoom().Add(labels, _now, value);
     }
 
-    /// <summary>The target is gone: marks stale all that was sent.</summary>
+    /// <summary>Marks all series of the target stale, including its report series, because the target is
+    /// gone.</summary>
     public void EndTarget(long now)
     {
         Begin(now);
@@ -180,7 +187,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _reports.Clear();
     }
 
-    /// <summary>Hands over what is to be sent, in order.</summary>
+    /// <summary>Returns the batches to send, in order. The caller takes ownership of them.</summary>
     public IReadOnlyList<SampleBatch> Take()
     {
         var batches = _batches;
@@ -206,7 +213,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         return portable;
     }
 
-    /// <summary>Claims the series of the last page, so that no removed target marks them stale.</summary>
+    /// <summary>Claims the series of the last scrape, so that no removed target marks them stale.</summary>
     internal void Claim(SeriesHandover handover)
     {
         if (handover.IsEmpty) return;
@@ -224,7 +231,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     {
         var oldest = _scrape - AbsentScrapesMax;
         var absent = 0;
-        // Another spelling of a series has no scrape of its own.
+        // An alias with another label order never gets a scrape number, and does not count as absent.
         foreach (ref readonly var known in _table.All)
             if (known.Scrape > 0 && known.Scrape < oldest) absent++;
         if (absent > _table.Count / AbsentPart) _table.Compact(oldest);
@@ -251,7 +258,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         return true;
     }
 
-    /// <summary>The series stays known, so that the rules are not asked again.</summary>
+    /// <summary>Counts a sample that the rules drop. The series stays cached, so that the rules are not evaluated
+    /// again.</summary>
     private bool Drop(ref KnownSeries series)
     {
         series.Scrape = _scrape;
@@ -268,7 +276,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private bool IsWithinBounds(long timestamp) => timestamp <= _now + (long)AheadMax.TotalMilliseconds
         && timestamp >= _now - (long)BehindMax.TotalMilliseconds;
 
-    /// <summary>Targets show an exemplar until there is a newer one: it is sent once.</summary>
+    /// <summary>Attaches a sample's histogram and exemplars. Targets repeat an exemplar until there is a newer one, so
+    /// an unchanged exemplar is not sent again.</summary>
     private static void Attach(SampleBatch batch, ref KnownSeries series, in ExposedSample sample)
     {
         var hash = TableHash.Of(sample.Wire, 0);
@@ -277,7 +286,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         batch.Attach(sample.Wire, sample.IsHistogram);
     }
 
-    /// <param name="except">The scrape whose series go on.</param>
+    /// <param name="except">The number of the scrape whose series stay live.</param>
     private void MarkStale(int except)
     {
         foreach (ref var known in _table.All)

@@ -2,8 +2,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>The secrets that are found without a rule file: tokens whose shape their issuers have made known, and what
-/// stands where secrets stand.</summary>
+/// <summary>The rules that apply without a rule file. They find tokens in formats that their issuers have published,
+/// and values in typical places for secrets, such as an authorization header.</summary>
 internal static class BuiltInRules
 {
     private const double RandomText = 3.0;
@@ -70,7 +70,7 @@ internal static class BuiltInRules
         string id, string pattern, string[] keywords, double entropy = 0, params SecretException[] exceptions) =>
         new(id, GoRegex.Compile(pattern), 0, keywords, entropy, exceptions);
 
-    // Words and numbers are no keys.
+    // Creates an exception, which the generic rule uses to ignore plain words and numbers.
     private static SecretException Exception(string pattern) =>
         new(ExceptionTarget.Secret, [GoRegex.Compile(pattern)], [], false);
 }

@@ -2,10 +2,8 @@ using System.Text;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>
-/// Finds which rules have a keyword in a line, all in one pass: Aho and Corasick's automaton over bytes, letters of
-/// ASCII in whatever case. Immutable.
-/// </summary>
+/// <summary>Finds the rules that have a keyword in a line, in a single pass. This is an Aho-Corasick automaton over
+/// bytes, which ignores the case of ASCII letters. Immutable.</summary>
 internal sealed class KeywordScan
 {
     private readonly byte[] _classes = new byte[256];
@@ -13,7 +11,7 @@ internal sealed class KeywordScan
     private readonly int[] _next;
     private readonly int[][] _rules;
 
-    /// <param name="keywords">By rule; a rule without any is not found.</param>
+    /// <param name="keywords">The keywords of each rule. A rule without keywords is never reported.</param>
     public KeywordScan(IReadOnlyList<IReadOnlyList<string>> keywords)
     {
         var words = keywords.SelectMany((list, rule) => list.Where(word => word.Length > 0)
@@ -46,8 +44,8 @@ internal sealed class KeywordScan
     }
 
     /// <summary>Marks the rules that have a keyword in the line.</summary>
-    /// <param name="found">By rule; marks that are there stay.</param>
-    /// <returns>Whether there is any.</returns>
+    /// <param name="found">One flag for each rule. Flags that are already set stay set.</param>
+    /// <returns>Whether any keyword was found.</returns>
     public bool Mark(ReadOnlySpan<byte> line, Span<bool> found)
     {
         var (state, isAny) = (0, false);
@@ -63,7 +61,8 @@ internal sealed class KeywordScan
         return isAny;
     }
 
-    /// <summary>Bytes that stand in no keyword are one class, 0.</summary>
+    /// <summary>Assigns a class to each byte of the keywords, and returns the number of classes. All other bytes share
+    /// class 0.</summary>
     private int Classify(IEnumerable<byte> bytes)
     {
         var count = 1;
@@ -84,8 +83,8 @@ internal sealed class KeywordScan
         return state;
     }
 
-    /// <summary>Gives every state a next one for every class: where a word ends, the longest end of it that begins
-    /// another goes on.</summary>
+    /// <summary>Fills in all missing transitions from the failure links. After a mismatch, the automaton continues with
+    /// the longest suffix that is also the start of a keyword.</summary>
     private void Complete(List<int[]> trie, List<HashSet<int>> rules)
     {
         var back = new int[trie.Count];

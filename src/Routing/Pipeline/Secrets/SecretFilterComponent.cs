@@ -70,7 +70,7 @@ public sealed record SecretFilterExports
     public required ILogsReceiver Receiver { get; init; }
 }
 
-/// <summary>Component <c>loki.secretfilter</c>: works on the sender's loop.</summary>
+/// <summary>Component <c>loki.secretfilter</c>: redacts secrets in lines, on the sender's loop.</summary>
 /// <param name="readFile">Reads a file of rules.</param>
 /// <param name="random">Chooses the entries that are examined.</param>
 public sealed class SecretFilterComponent(IComponentHost host, Func<string, byte[]> readFile, Random random)
@@ -141,6 +141,6 @@ public sealed class SecretFilterComponent(IComponentHost host, Func<string, byte
     private sealed record RuleSource(SecretFilterOptions Options, WatchedFile<SecretFinder>? File);
 }
 
-/// <summary>What inlets follow, swapped whole.</summary>
+/// <summary>The settings that the inlets use. A reload replaces the whole object.</summary>
 internal sealed record SecretFilterSetting(
     SecretFilterOptions Options, SecretFinder Finder, SecretPlaceholder Placeholder);

@@ -5,9 +5,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>One source's way through a <c>loki.secretfilter</c>. A line without secrets costs no allocation.</summary>
-/// <param name="setting">Read once a batch.</param>
-/// <param name="random">This inlet's own.</param>
+/// <summary>The inlet of one source into a <c>loki.secretfilter</c>. A line without secrets causes no
+/// allocation.</summary>
+/// <param name="setting">Called once per batch.</param>
+/// <param name="random">A generator that only this inlet uses.</param>
 internal sealed class SecretFilterInlet(
     Func<SecretFilterSetting> setting, IComponentHost host, Random random, ILogsInlet next) : ILogsInlet
 {
@@ -57,7 +58,7 @@ internal sealed class SecretFilterInlet(
         var deadline = WorkLimit.In(current.Options.ProcessingTimeout, host.Time);
         if (!current.Finder.Find(batch.Line(batch[index]), bounds, _found, deadline))
             return GoesOnUnfiltered(ref batch[index], current.Options);
-        // They are places in the line as it was, which stays in the arena.
+        // The offsets of the secrets refer to the original line, which stays in the arena.
         var original = batch[index].LineStart;
         foreach (var secret in _found) Replace(batch, index, original, secret, current);
         return true;
@@ -71,13 +72,13 @@ internal sealed class SecretFilterInlet(
         return !options.DropOnTimeout;
     }
 
-    /// <summary>Replaces a secret wherever it stands in the line.</summary>
+    /// <summary>Replaces every occurrence of a secret in the line.</summary>
     private void Replace(LogBatch batch, int index, int original, FoundSecret found, SecretFilterSetting current)
     {
         var secret = batch.Bytes.Slice(original + found.Start, found.Length).ToArray();
         var rule = current.Finder.Rules[found.Rule];
         var at = batch.Line(batch[index]).IndexOf(secret);
-        if (at < 0) return; // within another one, which is gone
+        if (at < 0) return; // it was part of a secret that is already replaced
         var placeholder = current.Placeholder.For(rule.Id, secret);
         var (start, kept) = (batch.BytesUsed, 0);
         while (at >= 0)
@@ -116,7 +117,8 @@ internal sealed class SecretFilterMetrics(MetricRegistry registry, string compon
     public Metric Dropped { get; } = registry.Counter("loki_secretfilter_lines_dropped_total",
         "Number of lines dropped because they took too long.", Label).With(component);
 
-    /// <summary>With <see cref="Seconds"/>, what a summary's readers look at.</summary>
+    /// <summary>The <c>_count</c> series of the summary of processing durations. <see cref="Seconds"/> is its
+    /// <c>_sum</c>.</summary>
     public Metric Examined { get; } = registry.Counter("loki_secretfilter_processing_duration_seconds_count",
         "Number of entries examined.", Label).With(component);
 

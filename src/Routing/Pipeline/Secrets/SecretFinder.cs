@@ -2,28 +2,29 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <param name="Rule">Index of the rule that has found it.</param>
-/// <param name="Start">Of the secret in the line.</param>
+/// <param name="Rule">The index of the rule that found the secret.</param>
+/// <param name="Start">The offset of the secret in the line.</param>
 internal readonly record struct FoundSecret(int Rule, int Start, int Length);
 
-/// <summary>When work on a line has to end.</summary>
-/// <param name="Time">Null: never.</param>
+/// <summary>The deadline for processing one line.</summary>
+/// <param name="Time">Null if there is no deadline.</param>
 internal readonly record struct WorkLimit(TimeProvider? Time, long Started, TimeSpan Limit)
 {
     public bool IsOver => Time is not null && Time.GetElapsedTime(Started) > Limit;
 
-    /// <param name="limit">0 for none.</param>
+    /// <param name="limit">The time limit, or 0 for no limit.</param>
     public static WorkLimit In(TimeSpan limit, TimeProvider time) =>
         limit > TimeSpan.Zero ? new WorkLimit(time, time.GetTimestamp(), limit) : default;
 }
 
-/// <summary>Finds secrets in lines. Any number of threads; a line without keywords is gone through once.</summary>
+/// <summary>Finds secrets in lines. A line without keywords is scanned only once. Thread-safe.</summary>
 internal sealed class SecretFinder
 {
-    /// <summary>Gitleaks has some 200.</summary>
+    /// <summary>The maximum number of rules. Gitleaks has about 200.</summary>
     public const int RulesMax = 1_000;
 
-    /// <summary>More in one line are not looked for: the rest of it would be no text for anybody to read.</summary>
+    /// <summary>The search in a line stops after this many secrets. Such a line would hardly be readable
+    /// text.</summary>
     public const int FoundMax = 1_000;
 
     private readonly IReadOnlyList<SecretRule> _rules;
@@ -32,7 +33,7 @@ internal sealed class SecretFinder
     private readonly bool _needsKeyword;
 
     /// <param name="rules">At most <see cref="RulesMax"/>.</param>
-    /// <param name="exceptions">For all rules.</param>
+    /// <param name="exceptions">Exceptions that apply to all rules.</param>
     public SecretFinder(IReadOnlyList<SecretRule> rules, IReadOnlyList<SecretException> exceptions)
     {
         (_rules, _exceptions) = (rules, exceptions);
@@ -43,18 +44,19 @@ internal sealed class SecretFinder
 
     public IReadOnlyList<SecretRule> Rules => _rules;
 
-    /// <summary>How long the work space of <see cref="Find"/> is.</summary>
+    /// <summary>The required length of the scratch buffer for <see cref="Find"/>.</summary>
     public int BoundsMax { get; }
 
-    /// <summary>A pattern that any of some words matches, in whatever case; null for no words.</summary>
+    /// <summary>Creates a case-insensitive pattern that matches any of the words. Returns null if there are no
+    /// words.</summary>
     public static GoRegex? AnyOf(IReadOnlyList<string> words) => words.Count == 0 ? null
         : GoRegex.Compile($"(?i)(?:{string.Join('|', words.Distinct(StringComparer.Ordinal).Select(Quoted))})");
 
-    /// <summary>Finds what rules say is a secret, rule by rule.</summary>
-    /// <param name="bounds">Work space.</param>
-    /// <param name="found">Emptied, then filled.</param>
-    /// <param name="deadline">Looked at after each rule.</param>
-    /// <returns>False when the time was up.</returns>
+    /// <summary>Finds the secrets in a line, one rule after another.</summary>
+    /// <param name="bounds">A scratch buffer of at least <see cref="BoundsMax"/> elements.</param>
+    /// <param name="found">Cleared first, and then filled with the secrets.</param>
+    /// <param name="deadline">Checked after each rule.</param>
+    /// <returns>False if the deadline has passed.</returns>
     public bool Find(ReadOnlySpan<byte> line, Span<int> bounds, List<FoundSecret> found, WorkLimit deadline)
     {
         found.Clear();
@@ -99,7 +101,7 @@ internal sealed class SecretFinder
         return false;
     }
 
-    /// <summary>Shannon's entropy in bits a byte.</summary>
+    /// <summary>Computes the Shannon entropy in bits per byte.</summary>
     public static double EntropyOf(ReadOnlySpan<byte> text)
     {
         Span<int> counts = stackalloc int[256];

@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>Masks secrets in log text that leaves in a notification. The stored line stays whole, so unlike
-/// <c>loki.secretfilter</c> it also masks values that only have a secret name. Any thread.</summary>
+/// <summary>Masks secrets in log text that is sent in a notification. The stored line stays intact, so unlike
+/// <c>loki.secretfilter</c> this also masks values that only have a secret-like name. Thread-safe.</summary>
 internal static class SecretMask
 {
     public const string Placeholder = "***";
@@ -18,20 +18,22 @@ internal static class SecretMask
     private const string Name = $@"(?:{CertainName}|{Header}|token|secret|pwd|credentials?|signature|jwt"
         + @"|sess(?:ion)?[_-]?id|(?:\b|_)(?:pass|sid|auth))";
 
-    /// <summary>From a name, which may be in quotes, to its value, which may be in a list.</summary>
+    /// <summary>Matches the text between a name, which may be quoted, and its value, which may be in a list.</summary>
     private const string Sign = @"[\\""'\]]* *(?:=>|=|:) *\[?b?";
 
     private const string Bare = @"[^\s&;""'\\]";
 
-    /// <summary>Between two arguments of a command line, or of a printed list.</summary>
+    /// <summary>Matches the gap between two arguments of a command line, or of a printed list.</summary>
     private const string Gap = @"(?:\\?[""'],)? *[ ""'\\]+";
 
-    /// <summary>From the name of a program to one of its short options, whose meaning depends on the program.</summary>
+    /// <summary>Matches the text between the name of a program and one of its short options, whose meaning depends on
+    /// the program.</summary>
     private const string Arguments = @"\b[^\n|;&]*?[ ""']";
 
     private const string Argument = @"[^\s""'\\]+";
 
-    /// <summary>A cause can stand in the place of these values: <c>cannot read password: EOF</c>.</summary>
+    /// <summary>Patterns whose value may be the cause of an error instead of a secret, as in <c>cannot read password:
+    /// EOF</c>.</summary>
     private static readonly string[] AmbiguousPatterns =
     [
         $@"(?:{CertainName})(?:: *| = )([^\s&;""'\\\[]{Bare}*)",
@@ -40,14 +42,16 @@ internal static class SecretMask
         .. Header.Split('|').Select(header => $@"{header}[:=] *\[?([^\s""'\\\[>][^\n""'\]]*)"),
     ];
 
-    /// <summary>The usual beginnings of a cause, and the values that only say whether there is a secret.</summary>
+    /// <summary>Matches the usual beginnings of an error's cause, and values such as <c>true</c> that only say whether
+    /// there is a secret.</summary>
     private static readonly GoRegex CauseStart = GoRegex.Compile(
         @"(?i)^(?:(?:bearer|token|header|flag|option) )*(?:(?:yes|no|true|false|null|nil|none|undefined|empty|EOF"
         + "|is|has|must|not|cannot|can't|could|unable|failed|error|invalid|missing|required|expired|denied|malformed"
         + "|unauthorized|forbidden|unexpected|unknown|permission|connection|context|timeout|dial|rpc|too|oauth2|x509"
         + @")[,.:;)""']*(?:\s|\z)|[45]\d\d (?-i:[A-Z][a-z])|(?:open|read|get|post) \\?(?:/|""|tcp))");
 
-    /// <summary>Go and others put a colon between what has failed and why.</summary>
+    /// <summary>Matches a prefix such as <c>failed to read token: </c>. Go and other languages put a colon between the
+    /// failed action and its cause.</summary>
     private static readonly GoRegex FailedAction = GoRegex.Compile(
         @"(?i)(?:(?:failed|unable) to|cannot|can't|could not) [a-z]+ (?:the |a )?[\w-]+: \z");
 
@@ -65,7 +69,7 @@ internal static class SecretMask
         $@"<[\w:.-]*{Name}(?: [^<>\n]*)?>([^<\n]+)(?:</|…)",
         @"\bbearer +([\w.~+/=-]*[\d._-][\w.~+/=-]{4,}|\w{16,})",
         @":\\?/\\?/[^\s/:""']*:([^\s/""']+)@",
-        // A cut can remove the @ after a password.
+        // Truncation can remove the @ after a password.
         @"://[^\s/:@""'\[]*:(\d*[a-z][^\s/@""'…]*)(?:…|\z)",
 
         // Command lines and SQL.
@@ -93,7 +97,7 @@ internal static class SecretMask
         @"(?:/IncomingWebhook|/with/key|hc-ping\.com|/hooks/catch)/([\w/-]+)",
     ];
 
-    /// <summary>A long segment after <c>/hooks/</c>, unless it consists of words.</summary>
+    /// <summary>Matches a long path segment after <c>/hooks/</c>, unless it consists of words.</summary>
     private static readonly SecretRule HookPath = new(
         "hook", GoRegex.Compile(@"/(?:web)?hooks?/(?:[\w-]+/)*?([\w-]{20,})"), 1, [], 0,
         [new(ExceptionTarget.Secret, [GoRegex.Compile(@"^(?:[a-zA-Z][a-z]{1,15}[_-]?)+$")], [], false)]);

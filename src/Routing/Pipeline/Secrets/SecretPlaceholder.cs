@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>What takes a secret's place.</summary>
-/// <param name="template">With <c>$SECRET_NAME</c> and <c>$SECRET_HASH</c>; "": the beginning of the secret
-/// stays.</param>
-/// <param name="percent">How much of the secret goes, 1 to 100.</param>
+/// <summary>Builds the text that replaces a secret.</summary>
+/// <param name="template">A text that may contain <c>$SECRET_NAME</c> and <c>$SECRET_HASH</c>. If it is empty, the
+/// beginning of the secret is kept.</param>
+/// <param name="percent">The percentage of the secret that is removed, from 1 to 100.</param>
 internal sealed class SecretPlaceholder(string template, int percent)
 {
     private const string Name = "$SECRET_NAME";
@@ -24,12 +24,12 @@ internal sealed class SecretPlaceholder(string template, int percent)
     private ReadOnlySpan<byte> Beginning(ReadOnlySpan<byte> secret)
     {
         var length = (int)Math.Round(secret.Length * (100 - percent) / 100.0, MidpointRounding.ToEven);
-        // No character is cut in two.
+        // Do not split a UTF-8 character.
         while (length > 0 && length < secret.Length && (secret[length] & 0xc0) == 0x80) length--;
         return secret[..length];
     }
 
-#pragma warning disable CA5350 // It tells equal secrets apart from others, as those who read such lines expect.
+#pragma warning disable CA5350 // The hash only shows which secrets are equal, and readers of such lines expect SHA-1.
     private static string HashOf(ReadOnlySpan<byte> secret) => Convert.ToHexStringLower(SHA1.HashData(secret));
 #pragma warning restore CA5350
 }

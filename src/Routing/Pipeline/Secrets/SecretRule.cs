@@ -2,13 +2,13 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>What an exception is tried on.</summary>
+/// <summary>The text that the patterns of an exception are matched against.</summary>
 internal enum ExceptionTarget : byte { Secret, Match, Line }
 
-/// <summary>What a rule finds and is no secret all the same.</summary>
-/// <param name="Patterns">Any of them matches.</param>
-/// <param name="StopWords">Any of them is in the secret, in whatever case; in UTF-8.</param>
-/// <param name="NeedsAll">A pattern and a stop word have to be there, where both are given.</param>
+/// <summary>An allowlist entry: it describes matches of a rule that are not secrets.</summary>
+/// <param name="Patterns">The exception applies if any of these patterns matches.</param>
+/// <param name="StopWords">The exception applies if the secret contains any of these words, in any case.</param>
+/// <param name="NeedsAll">Whether both a pattern and a stop word must match, if both are given.</param>
 internal sealed record SecretException(
     ExceptionTarget Target, IReadOnlyList<GoRegex> Patterns, IReadOnlyList<GoRegex> StopWords, bool NeedsAll)
 {
@@ -35,17 +35,19 @@ internal sealed record SecretException(
     }
 }
 
-/// <summary>How one kind of secret looks.</summary>
-/// <param name="Id">Stands in what takes the secret's place, and in metrics.</param>
-/// <param name="Pattern">Finds it.</param>
-/// <param name="Group">The group that is the secret; 0: the only group, or the whole match.</param>
-/// <param name="Keywords">One of them is in every line that has such a secret, in whatever case; empty: none is
-/// known.</param>
-/// <param name="Entropy">Bits a byte that a secret has at the least; what has fewer is a word.</param>
+/// <summary>A rule that detects one kind of secret.</summary>
+/// <param name="Id">The name of the rule, for the replacement text and for metrics.</param>
+/// <param name="Pattern">The regular expression that finds the secret.</param>
+/// <param name="Group">The capture group that holds the secret. If it is 0, the only group is used, or else the whole
+/// match.</param>
+/// <param name="Keywords">Every line with such a secret contains one of these words, in any case. If the list is empty,
+/// the rule is tried on every line.</param>
+/// <param name="Entropy">A secret must have more bits of entropy per byte than this. A match with less is taken for an
+/// ordinary word.</param>
 internal sealed record SecretRule(
     string Id, GoRegex Pattern, int Group, IReadOnlyList<string> Keywords, double Entropy,
     IReadOnlyList<SecretException> Exceptions)
 {
-    /// <summary>The group that is the secret.</summary>
+    /// <summary>The number of the capture group that holds the secret, or 0 for the whole match.</summary>
     public int SecretGroup => Group > 0 && Group * 2 < Pattern.BoundsEach ? Group : Pattern.BoundsEach == 4 ? 1 : 0;
 }

@@ -5,15 +5,15 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>A file of rules is refused.</summary>
-/// <param name="message">Begins with the line, where one is at fault.</param>
+/// <summary>Thrown if a file with secret rules is invalid.</summary>
+/// <param name="message">The reason. It begins with the line number if that is known.</param>
 public sealed class SecretRuleException(string message) : Exception(message);
 
-/// <summary>Rules in the format of Gitleaks. What concerns files and commits has no meaning for lines and is passed
-/// over.</summary>
+/// <summary>Parses rules in the format of Gitleaks. Settings about files and commits do not apply to log lines, and are
+/// ignored.</summary>
 internal static class SecretRuleFile
 {
-    /// <exception cref="SecretRuleException">It cannot be used.</exception>
+    /// <exception cref="SecretRuleException">The file is invalid.</exception>
     public static SecretFinder Parse(string text)
     {
         var file = Read(text);
@@ -47,7 +47,7 @@ internal static class SecretRuleFile
         try
         {
             var file = TomlSerializer.Deserialize<TomlTable>(text)!;
-            SyntaxParser.ParseStrict(text); // only this one refuses a name that is given twice
+            SyntaxParser.ParseStrict(text); // only this parser rejects duplicate keys
             return file;
         }
         catch (TomlException wrong)
@@ -56,7 +56,8 @@ internal static class SecretRuleFile
             var hint = reason.Contains("escape", StringComparison.Ordinal) ? "; enclose patterns in ''' … '''" : "";
             throw new SecretRuleException(wrong.Line is { } line ? $"line {line}: {reason}{hint}" : reason);
         }
-        catch (ArgumentOutOfRangeException) // of the library, when it words an error about what is no character
+        // thrown by the library while it formats an error about an invalid character
+        catch (ArgumentOutOfRangeException)
         {
             throw new SecretRuleException("a string ends in a backslash, or has an invalid escape sequence");
         }
@@ -70,7 +71,7 @@ internal static class SecretRuleFile
         var pattern = Text(table, "regex");
         if (pattern is null && at < 0)
         {
-            if (table.ContainsKey("path")) return; // about files alone
+            if (table.ContainsKey("path")) return; // the rule only matches file paths
             throw new SecretRuleException($"rule \"{id}\" has no regex");
         }
 
@@ -114,7 +115,7 @@ internal static class SecretRuleFile
         GoRegex.TryCompile(pattern, out var regex, out var error)
             ? regex : throw new SecretRuleException($"{owner}: {error}");
 
-    // The older form is one table, the newer a list of them.
+    // Gitleaks' older format has one table, and the newer one has a list of tables.
     private static IEnumerable<TomlTable> Exceptions(TomlTable table)
     {
         if (Table(table, "allowlist") is { } one) yield return one;

@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>A quick hash for tables of this process: not for anything stored or sent.</summary>
+/// <summary>A fast hash for in-memory tables. Its values must not be stored or sent.</summary>
 internal static class ByteHash
 {
     public static int Of(ReadOnlySpan<byte> bytes, ulong seed)

@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>The stages of a component, compiled once a configuration and shared by all its sources.</summary>
-/// <remarks>Disposing it takes its metrics off what the node shows; lines may go through it still.</remarks>
+/// <summary>The stages of a component, compiled once per configuration and shared by all its sources.</summary>
+/// <remarks>Disposing the pipeline removes its metrics from the node. It can still process lines afterwards.</remarks>
 public sealed class CompiledPipeline : IDisposable
 {
     private readonly IReadOnlyList<IStageOptions> _options;
@@ -38,7 +38,7 @@ public sealed class CompiledPipeline : IDisposable
         }
     }
 
-    /// <summary>The pipeline as one source uses it, with state of its own.</summary>
+    /// <summary>Creates an instance of the pipeline for one source, with its own state.</summary>
     public PipelineInstance Instantiate() => new(_options, _stages.Instantiate(), _compiler);
 
     public void Dispose() => _compiler.RemoveMetrics();
@@ -53,7 +53,7 @@ public sealed class CompiledPipeline : IDisposable
     }
 }
 
-/// <summary>One source's pass through the stages. For that source's loop only.</summary>
+/// <summary>The stages of a pipeline with the state of one source. Only that source's loop may use it.</summary>
 public sealed class PipelineInstance
 {
     private readonly IReadOnlyList<IStageOptions> _options;
@@ -70,7 +70,7 @@ public sealed class PipelineInstance
         _batch = new StageBatch(compiler.Slots);
     }
 
-    /// <summary>Lines are held back for a later batch.</summary>
+    /// <summary>Whether lines are held back for a later batch.</summary>
     public bool HoldsLines => _prepended is not null || _stages.HoldsLines;
 
     /// <summary>The earliest <see cref="Entry.Resume"/> among held lines.</summary>
@@ -92,13 +92,13 @@ public sealed class PipelineInstance
 
     /// <summary>Runs the stages over the batch, in place.</summary>
     /// <param name="now">Nanoseconds since the epoch.</param>
-    /// <param name="elapsed">Nanoseconds of a clock that nobody sets.</param>
-    /// <param name="ending">Nothing is held back any more.</param>
+    /// <param name="elapsed">A reading of the monotonic clock, in nanoseconds.</param>
+    /// <param name="ending">Whether the stages must release all held lines.</param>
     /// <returns>How long the batch must wait before it goes on: usually zero.</returns>
     public TimeSpan Run(LogBatch lines, long now, long elapsed, bool ending) =>
         Run(lines, now, elapsed, silence: elapsed, ending);
 
-    /// <param name="silence">As <see cref="StageBatch.Silence"/>.</param>
+    /// <param name="silence">See <see cref="StageBatch.Silence"/>.</param>
     internal TimeSpan Run(LogBatch lines, long now, long elapsed, long silence, bool ending)
     {
         if (_stages.Count == 0 && _prepended is null) return TimeSpan.Zero;
@@ -111,8 +111,8 @@ public sealed class PipelineInstance
         return delay;
     }
 
-    /// <summary>Tells the ledger what the last run has dropped.</summary>
-    /// <param name="lines">The same batch, by now with its checkpoint.</param>
+    /// <summary>Records the lines that the last run has dropped in the ledger.</summary>
+    /// <param name="lines">The batch of that run, with its checkpoint set.</param>
     public void NoteDropped(LogBatch lines)
     {
         foreach (var (reason, count) in _batch.Dropped) _compiler.NoteDropped(lines, reason, count);

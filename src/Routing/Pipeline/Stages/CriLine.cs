@@ -2,16 +2,17 @@ namespace Weir.Routing.Pipeline.Stages;
 
 internal enum CriFlag : byte { None, Full, Partial }
 
-/// <summary>The places of a CRI line's parts.</summary>
-/// <param name="TimeLength">The time stands at the front.</param>
+/// <summary>The offsets of the parts of a CRI log line.</summary>
+/// <param name="TimeLength">The length of the timestamp, which starts at offset 0.</param>
 internal readonly record struct CriLine(
     CriFlag Flag, int TimeLength, int StreamStart, int FlagsStart, int FlagsLength, int ContentStart)
 {
-    /// <summary>Both <c>stdout</c> and <c>stderr</c>.</summary>
+    /// <summary>The length of both <c>stdout</c> and <c>stderr</c>.</summary>
     public const int StreamLength = 6;
 
     /// <summary>Parses <c>time stream P|F[:tags] content</c>; without flags the line is a full one.</summary>
-    /// <remarks>One space parts the fields, so a content's indent stays. The time is not checked.</remarks>
+    /// <remarks>Exactly one space separates the fields, so the content keeps its indentation. The time is not
+    /// validated.</remarks>
     public static bool TryParse(ReadOnlySpan<byte> line, out CriLine parsed)
     {
         parsed = default;

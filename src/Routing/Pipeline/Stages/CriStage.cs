@@ -40,13 +40,12 @@ internal sealed record CriPlan(
     int Time, int Stream, int Flags, int Content, LabelTransitions Label, int PartialLinesMax, int LineBytesMax,
     Metric Flushed, Metric Truncated, Metric Failed);
 
-/// <summary>
-/// The line becomes its content; parts marked P are joined with what follows in the same stream up to F, and take its
-/// time. Lines of another form pass unchanged.
-/// </summary>
+/// <summary>Replaces each CRI line with its content. Partial lines (P) are joined with the following lines of the same
+/// stream up to a full line (F), whose time the result gets. Lines in another format pass unchanged.</summary>
 internal sealed class CriStage(CriPlan plan) : HoldingStage
 {
-    /// <summary>A joined line that reaches this goes out unfinished, as no fragment could hold more.</summary>
+    /// <summary>A joined line that reaches this size is flushed unfinished, because a fragment could not hold
+    /// more.</summary>
     public const int JoinedBytesMax = 1024 * 1024;
 
     /// <summary>An unfinished line is flushed when its stream has been silent this long. A container's last output
@@ -101,7 +100,8 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
         return _partial.TryAdd(entry.Labels, entry);
     }
 
-    /// <summary>Takes the line apart and changes the entry; none of it when it has another form.</summary>
+    /// <summary>Parses a CRI line, and updates the entry's line, time, label and extracted values. An entry in another
+    /// format is not changed.</summary>
     private CriFlag Parse(StageBatch batch, int entry)
     {
         ref var target = ref batch.Lines[entry];
@@ -143,7 +143,7 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
         }
         else
         {
-            // What the last part says counts, but for the place where the whole begins.
+            // The entry gets the time and values of the latest part, but keeps the resume position of the first.
             var (resume, length) = (held.Resume, held.LineLength);
             held.Take(batch, entry);
             held.ResumeAt(resume);
@@ -165,7 +165,7 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
         }
     }
 
-    /// <summary>Puts what is held of the entry's stream before its line.</summary>
+    /// <summary>Prepends the held partial lines of the entry's stream to its line.</summary>
     private void Join(StageBatch batch, int entry)
     {
         ref var target = ref batch.Lines[entry];

@@ -28,8 +28,9 @@ public sealed record DetectOptions : IStageOptions, IValidated
         new DetectStage(JoinsLines, ExtractsLevel ? compiler.Slots.Add("level") : null);
 }
 
-/// <summary>An entry takes the time, labels and values of its first line. Entries are joined in their places in the
-/// batch; only the last one of each stream is held, if a later line could continue it.</summary>
+/// <summary>Implements <c>stage.detect</c>. A joined entry has the time, labels and values of its first line. Entries
+/// are joined in place in the batch. Only the last entry of each stream is held, if a later line could continue
+/// it.</summary>
 /// <param name="levelSlot">Null if the level is not extracted.</param>
 internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
 {
@@ -45,7 +46,8 @@ internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
     private readonly Dictionary<(LabelSet Labels, bool IsStderr), StreamState> _streams = [];
     private readonly List<StreamState> _inBatch = [];
     private readonly List<StreamState> _holding = [];
-    private readonly int[] _levelStarts = new int[LineLevels.Count]; // of each name in the batch's arena
+    // the offset of each level's name in the batch's arena
+    private readonly int[] _levelStarts = new int[LineLevels.Count];
     private StreamState? _last;
     private int _emitted;
 
@@ -146,7 +148,8 @@ internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
         stream.Position = _emitted++;
     }
 
-    /// <summary>Lines that follow each other in the arena, as those of a file do, are joined without a copy.</summary>
+    /// <summary>Appends a line to the stream's open entry. Lines that are adjacent in the arena, as those of a file
+    /// are, are joined without a copy.</summary>
     private static void Append(StageBatch batch, StreamState stream, int entry)
     {
         ref var first = ref batch.Lines[stream.Entry];
@@ -164,7 +167,7 @@ internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
             stream.Text.AppendLine(batch.Lines.Line(first));
         }
 
-        // stage.docker leaves each line its own line break.
+        // stage.docker leaves the line break at the end of each line.
         var text = batch.Lines.Line(line);
         if (text is not [.., (byte)'\n'] || stream.Text.Line is not [.., (byte)'\n']) stream.Text.AppendLine("\n"u8);
         stream.Text.AppendLine(text);
@@ -214,8 +217,8 @@ internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
         return bytes;
     }
 
-    /// <summary>Takes the entries that may go on out of the batch.</summary>
-    /// <param name="room">Bytes that may be held.</param>
+    /// <summary>Removes the entries that a later line may still continue from the batch, and holds them.</summary>
+    /// <param name="room">The number of bytes that may be held.</param>
     private void HoldOpen(StageBatch batch, int room)
     {
         var live = batch.Live;
@@ -276,13 +279,13 @@ internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
         /// <summary>The held entry; during a batch, the text of the open one if <see cref="IsCopied"/>.</summary>
         public HeldEntry Text { get; } = text;
 
-        /// <summary>Of the open or held entry.</summary>
+        /// <summary>The level of the open or held entry.</summary>
         public LineLevel Level { get; set; }
 
         /// <summary>The index of the open entry in the batch.</summary>
         public int Entry { get; set; } = None;
 
-        /// <summary>Where the open entry stands among those that leave.</summary>
+        /// <summary>The position of the open entry in the stage's output.</summary>
         public int Position { get; set; }
 
         public bool IsInBatch { get; set; }

@@ -20,8 +20,8 @@ public sealed record DockerOptions : IStageOptions
         compiler.Transitions("stream"), compiler.Failed("docker", "malformed"));
 }
 
-/// <summary>The line becomes <c>log</c>, its time <c>time</c>, and <c>stream</c> becomes a label. Parts of a line that
-/// Docker has split are not joined.</summary>
+/// <summary>Replaces the line with the field <c>log</c>, sets the timestamp from <c>time</c>, and makes <c>stream</c> a
+/// label. Parts of a line that Docker has split are not joined.</summary>
 /// <remarks>The stage also gets the JSON lines of applications, which must keep their text and their label.</remarks>
 internal sealed class DockerStage(
     int output, int stream, int timestamp, bool parsesAnyJson, LabelTransitions label, Metric failed) : Stage
@@ -47,7 +47,8 @@ internal sealed class DockerStage(
         if (malformed > 0) failed.Add(malformed);
     }
 
-    /// <summary>Alloy needs a text in <c>log</c>, and nothing but text in the other two fields.</summary>
+    /// <summary>Whether Alloy would treat the object as a Docker record: <c>log</c> is a non-empty string, and the
+    /// other two fields are strings, null or missing.</summary>
     private static bool IsRecord(ReadOnlySpan<JsonToken> tokens)
     {
         foreach (ref readonly var token in tokens)
@@ -78,7 +79,7 @@ internal sealed class DockerStage(
         target.LineLength = log.Length;
     }
 
-    /// <summary>A missing field has no value in Promtail, and is an empty text in Alloy.</summary>
+    /// <summary>Extracts a field. A missing field has no value in Promtail, and is an empty string in Alloy.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ExtractedValue Take(StageBatch batch, int line, in JsonToken token) =>
         parsesAnyJson || token.Kind == JsonTokenKind.String

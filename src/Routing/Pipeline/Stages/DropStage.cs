@@ -65,8 +65,8 @@ public sealed record DropOptions : IStageOptions, IValidated
         compiler.Dropped(Reason.Length == 0 ? "drop_stage" : Reason));
 }
 
-/// <param name="sources">Slots; none for the line.</param>
-/// <param name="value">Null for no such condition.</param>
+/// <param name="sources">The slots of the extracted values to test. Empty to test the line.</param>
+/// <param name="value">The value that the sources must equal. Null if there is no such condition.</param>
 /// <param name="olderThan">Nanoseconds; 0 for no such condition.</param>
 /// <param name="longerThan">Bytes; 0 for no such condition.</param>
 internal sealed class DropStage(
@@ -91,7 +91,7 @@ internal sealed class DropStage(
         if (expression is null && value is null) return HasAll(batch, entry);
         if (sources.Length > 1) return MatchesJoined(batch, entry);
         var only = batch.Get(entry, sources[0]);
-        // An absent source joins to an empty text; one without text cannot be compared.
+        // A missing source counts as an empty string. A source that exists without text never matches.
         return only.HasText ? Matches(batch.Text(only)) : !only.Exists && Matches([]);
     }
 

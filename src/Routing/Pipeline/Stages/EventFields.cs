@@ -3,23 +3,24 @@ using System.Text.Unicode;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>Sets the fields of a Windows event's message as extracted values of one entry, under names that only the
-/// message brings.</summary>
-/// <param name="takesAnyText">A name may be any text, as Prometheus takes it; else letters, digits and underscores.
-/// </param>
-/// <param name="dropsInvalid">Names that no label can have are left out, rather than mended with underscores.</param>
-/// <param name="overwrites">A name that is there already is set anew; otherwise <c>_extracted</c> is put behind
-/// it.</param>
+/// <summary>Stores the fields of a Windows event's message as extracted values of one entry. Their names come from the
+/// message, and are only known at run time.</summary>
+/// <param name="takesAnyText">Whether a name may be any UTF-8 text, as in Prometheus. Otherwise only letters, digits
+/// and underscores are valid.</param>
+/// <param name="dropsInvalid">Whether fields with invalid names are skipped. Otherwise invalid characters become
+/// underscores.</param>
+/// <param name="overwrites">Whether an existing value of the same name is replaced. Otherwise the new name gets the
+/// suffix <c>_extracted</c>.</param>
 internal readonly ref struct EventFields(
     StageBatch batch, int entry, bool takesAnyText, bool dropsInvalid, bool overwrites)
 {
-    /// <summary>Longer names are no field's: they are left out.</summary>
+    /// <summary>Fields with longer names are skipped.</summary>
     public const int NameBytesMax = StageBatch.NameBytesMax;
 
     private static ReadOnlySpan<byte> Suffix => "_extracted"u8;
 
-    /// <param name="name">Not in the arena; mended in place.</param>
-    /// <param name="start">Of the value, in the arena.</param>
+    /// <param name="name">The name of the field. It must not lie in the arena.</param>
+    /// <param name="start">The offset of the value in the arena.</param>
     public void Set(Span<byte> name, int start, int length)
     {
         Span<byte> key = stackalloc byte[NameBytesMax + Suffix.Length];
@@ -35,8 +36,9 @@ internal readonly ref struct EventFields(
         batch.SetNamed(entry, batch.Lines.Append(key[..keyLength]), keyLength, ExtractedValue.Text(start, length));
     }
 
-    /// <summary>A letter or underscore, then letters, digits and underscores; each other character becomes an
-    /// underscore.</summary>
+    /// <summary>Converts a name to a key. A valid name is a letter or underscore followed by letters, digits and
+    /// underscores, and any other character becomes an underscore. Returns false if the field must be
+    /// skipped.</summary>
     private bool TryName(ReadOnlySpan<byte> name, Span<byte> key, out int length)
     {
         length = 0;

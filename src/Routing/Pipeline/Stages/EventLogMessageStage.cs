@@ -16,7 +16,8 @@ public sealed record EventLogMessageOptions : EventMessageOptions
         compiler.Failed("eventlogmessage", "no_text"));
 }
 
-/// <summary>Lines without a colon are skipped; a message without text leaves the entry as it is.</summary>
+/// <summary>Extracts the <c>name: value</c> lines of an event's message. Lines without a colon are skipped, and a
+/// message without text leaves the entry unchanged.</summary>
 internal sealed class EventLogMessageStage(int source, bool dropsInvalid, bool overwrites, Metric failed) : Stage
 {
     public override void Apply(StageBatch batch)

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>What the stages that take a Windows event's message apart have in common.</summary>
+/// <summary>The arguments that the stages which parse a Windows event's message share.</summary>
 public abstract record EventMessageOptions : IStageOptions, IValidated
 {
     /// <summary>Extracted value with the message.</summary>

@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Pipeline.Stages;
 
 /// <summary>The databases of one pipeline. Stages with the same path share a copy.</summary>
-/// <param name="inUse">Those of the running pipeline, which outlast a reload while their files are half written.
-/// </param>
+/// <param name="inUse">The databases of the running pipeline. They are reused, so that a reload works even while their
+/// files are half written.</param>
 internal sealed class GeoIpDatabases(StageProcess process, GeoIpDatabases? inUse)
 {
     private readonly Dictionary<string, WatchedFile<MaxMindDatabase>> _files = [];

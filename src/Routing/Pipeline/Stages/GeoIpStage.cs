@@ -76,9 +76,11 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>One value that the stage takes from a record.</summary>
-/// <param name="Path">Names of maps, one in another; "" for an array's last member.</param>
-/// <param name="IsPlace">A coordinate: both are set when either is not zero.</param>
+/// <summary>One value that <c>stage.geoip</c> reads from a database record.</summary>
+/// <param name="Path">The keys of nested maps that lead to the value. An empty key selects the last element of an
+/// array.</param>
+/// <param name="IsPlace">Whether the value is a coordinate. Latitude and longitude are both set if either is not
+/// zero.</param>
 /// <param name="Label">Null if the value is only extracted.</param>
 internal sealed record GeoIpField(int Slot, byte[][] Path, bool IsPlace, LabelTransitions? Label)
 {
@@ -110,12 +112,13 @@ internal sealed record GeoIpField(int Slot, byte[][] Path, bool IsPlace, LabelTr
             compiler.Slots.Add("geoip_" + field.Name),
             [.. field.Path.Split('.').Select(System.Text.Encoding.UTF8.GetBytes)],
             field.Name.StartsWith("location_", StringComparison.Ordinal),
-            // Only Alloy knows the country's code.
+            // The country code exists only in Alloy, so it never becomes a label.
             setsLabels && field.Name != "country_code" ? compiler.Transitions("geoip_" + field.Name) : null));
     }
 }
 
-/// <summary>Unknown addresses, and texts that are not addresses, set nothing.</summary>
+/// <summary>Looks up the address of each entry in a MaxMind database. Unknown and invalid addresses set
+/// nothing.</summary>
 internal sealed class GeoIpStage(
     int source, WatchedFile<MaxMindDatabase> file, GeoIpField[] fields, (int Slot, JmesPath Path)[] lookups,
     Metric failed) : Stage
@@ -208,7 +211,8 @@ internal sealed class GeoIpStage(
         return true;
     }
 
-    /// <summary>Evaluates expressions over the record as JSON; one that fails or finds nothing sets nothing.</summary>
+    /// <summary>Evaluates the custom lookups on the record as JSON. An expression that fails or finds nothing sets no
+    /// value.</summary>
     private void Search(MaxMindData data, StageBatch batch, int entry, MaxMindValue record)
     {
         var json = new ArrayBufferWriter<byte>();

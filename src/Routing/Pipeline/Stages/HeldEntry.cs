@@ -4,12 +4,12 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>An entry that a stage keeps from one batch to a later one: its line, which may grow, and all that was
-/// extracted from it.</summary>
-/// <remarks>Memory is rented while it holds something.</remarks>
+/// <summary>An entry that a stage keeps from one batch to a later one, with its extracted values. Its line may
+/// grow.</summary>
+/// <remarks>Its buffers are rented from the pool while it holds an entry.</remarks>
 internal sealed class HeldEntry
 {
-    /// <summary>Memory for a line that is kept between two of them.</summary>
+    /// <summary>The largest line buffer that is kept for reuse after the line was released.</summary>
     private const int SpareBytesMax = 16 * 1024;
 
     private Entry _entry;
@@ -19,7 +19,7 @@ internal sealed class HeldEntry
     private ExtractedValue[] _values = [];
     private HeldName[] _names = [];
     private int _restLength;
-    private byte[]? _record; // its stored form, until it changes
+    private byte[]? _record; // cached result of Encode, until the entry changes
 
     public int LineLength { get; private set; }
 
@@ -31,13 +31,15 @@ internal sealed class HeldEntry
 
     public bool IsStderr => _entry.IsStderr;
 
-    /// <summary>Lines that <c>stage.multiline</c> has joined in it. It changes only together with the line.</summary>
+    /// <summary>The number of lines that <c>stage.multiline</c> has joined in this entry. It changes only together with
+    /// the line.</summary>
     public int Lines { get; set; }
 
-    /// <summary>The <see cref="StageBatch.Silence"/> at which its last line came. It is not stored.</summary>
+    /// <summary>The <see cref="StageBatch.Silence"/> at which the entry's last line arrived. It is not stored in the
+    /// spool.</summary>
     public long LastAt { get; set; }
 
-    /// <summary>Whether its stream has been silent for <paramref name="waitMax"/> nanoseconds.</summary>
+    /// <summary>Whether the entry's stream has been silent for <paramref name="waitMax"/> nanoseconds.</summary>
     public bool IsOverdue(StageBatch batch, long waitMax) => batch.Silence - LastAt >= waitMax;
 
     /// <param name="record">From <see cref="Encode"/>.</param>
@@ -71,8 +73,8 @@ internal sealed class HeldEntry
         return held;
     }
 
-    /// <summary>Its stored form: the same array until the entry changes. Values are stored by name, because another
-    /// pipeline has other slots.</summary>
+    /// <summary>Encodes the entry for the spool, and returns the same array until the entry changes. Values are stored
+    /// by name, because another pipeline has other slots.</summary>
     /// <param name="record">Scratch space.</param>
     /// <param name="pair">Scratch space.</param>
     public byte[] Encode(in HeldHeader header, SlotTable slots, FieldBuffer record, FieldBuffer pair)
@@ -94,8 +96,8 @@ internal sealed class HeldEntry
         return _record = record.Written.ToArray();
     }
 
-    /// <summary>Adds the entry, without its extracted values, to a batch that has not entered a pipeline; gives the
-    /// memory back.</summary>
+    /// <summary>Adds the entry, without its extracted values, to a batch that has not entered a pipeline, and returns
+    /// the rented memory.</summary>
     public void MoveTo(LogBatch batch)
     {
         var metadata = batch.Append(Metadata);
@@ -105,7 +107,8 @@ internal sealed class HeldEntry
         Return();
     }
 
-    /// <summary>Takes over an entry, with its line or with none of it.</summary>
+    /// <summary>Copies the time, labels, metadata and extracted values of an entry. The line starts empty: add it with
+    /// <see cref="AppendLine"/>.</summary>
     public void Take(StageBatch batch, int entry)
     {
         _entry = batch.Lines[entry];
@@ -119,7 +122,7 @@ internal sealed class HeldEntry
         TakeNames(batch, entry);
     }
 
-    /// <summary>The earliest place at which the source must resume to have all of it again.</summary>
+    /// <summary>Sets the position from which the source must resume to read the whole entry again.</summary>
     public void ResumeAt(long resume) => _entry.Resume = resume;
 
     public void AppendLine(ReadOnlySpan<byte> text)
@@ -135,8 +138,9 @@ internal sealed class HeldEntry
 
     public void TruncateLine(int length) => (LineLength, _record) = (length, null);
 
-    /// <summary>Adds the entry to a batch, line and values in its arena; gives the memory back.</summary>
-    /// <returns>Its index there; it is not emitted yet.</returns>
+    /// <summary>Adds the entry to a batch, copying its line and values into the arena, and returns the rented
+    /// memory.</summary>
+    /// <returns>The index of the entry in the batch. The caller still has to emit it.</returns>
     public int Restore(StageBatch batch, int order)
     {
         var index = Copy(batch, order);
@@ -144,8 +148,8 @@ internal sealed class HeldEntry
         return index;
     }
 
-    /// <summary>Adds the entry to a batch and keeps all but the line, for the line that follows under the same
-    /// head.</summary>
+    /// <summary>Adds the entry to a batch and clears its line. The time, labels and values are kept for further lines
+    /// of the same block.</summary>
     public int RestoreLine(StageBatch batch, int order)
     {
         var index = Copy(batch, order);

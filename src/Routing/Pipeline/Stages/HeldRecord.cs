@@ -4,13 +4,13 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>One source's pass through a <c>loki.process</c>.</summary>
-/// <param name="Route">Counts from 0 when the source reaches the component along several routes.</param>
+/// <summary>Identifies one source's inlet into a <c>loki.process</c>.</summary>
+/// <param name="Route">Numbers the inlets from 0, if the source reaches the component along several routes.</param>
 internal readonly record struct HolderKey(string Component, int Route);
 
 /// <summary>Where a stored entry was held.</summary>
-/// <param name="Arrival">As <see cref="IBatch.Arrival"/>.</param>
-/// <param name="Place">The <see cref="HoldingPlace.Before"/> of its stage.</param>
+/// <param name="Arrival">See <see cref="IBatch.Arrival"/>.</param>
+/// <param name="Place">The <see cref="HoldingPlace.Before"/> of the stage that held the entry.</param>
 internal readonly record struct HeldHeader(HolderKey Holder, string Arrival, ulong Place);
 
 /// <summary>The stored form of a <see cref="HeldEntry"/>: a protobuf message, with the header first.</summary>
@@ -31,7 +31,7 @@ internal static class HeldRecord
     private const int Arrival = 3;
     private const int Place = 4;
 
-    // Of a label or an extracted value.
+    // The fields of a label or an extracted value.
     private const int PairName = 1;
     private const int PairText = 2;
     private const int PairKind = 3;

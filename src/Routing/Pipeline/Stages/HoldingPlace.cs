@@ -10,8 +10,8 @@ namespace Weir.Routing.Pipeline.Stages;
 
 /// <summary>A holding stage, and fingerprints of the stages around it. They tell whether an entry that another pipeline
 /// held can continue here without missing a stage.</summary>
-/// <param name="Before">Of the stage's name and of all stages before it, with their arguments.</param>
-/// <param name="After">Of the stage's name and of all stages after it, with their arguments.</param>
+/// <param name="Before">A hash of the stage's name and of all stages before it, with their arguments.</param>
+/// <param name="After">A hash of the stage's name and of all stages after it, with their arguments.</param>
 internal sealed record HoldingPlace(HoldingStage Stage, ulong Before, ulong After)
 {
     /// <param name="chain">An instance of the compiled <paramref name="options"/>.</param>
@@ -32,7 +32,8 @@ internal sealed record HoldingPlace(HoldingStage Stage, ulong Before, ulong Afte
         return places;
     }
 
-    /// <summary>Nested stages follow their <c>stage.match</c>, and an empty step marks their end.</summary>
+    /// <summary>Lists all stages in order. Nested stages follow their <c>stage.match</c>, and an empty step marks their
+    /// end.</summary>
     private static void Flatten(
         IReadOnlyList<IStageOptions> options, StageChain chain, List<(IStageOptions?, Stage?)> steps)
     {
@@ -45,8 +46,8 @@ internal sealed record HoldingPlace(HoldingStage Stage, ulong Before, ulong Afte
         }
     }
 
-    /// <summary>Leaves out arguments that have their default, so that a release with a new argument gives the same
-    /// text.</summary>
+    /// <summary>Renders options as canonical text for the fingerprint. Arguments at their default are left out, so that
+    /// a release with a new argument gives the same text.</summary>
     private static string Describe(object? value)
     {
         switch (value)

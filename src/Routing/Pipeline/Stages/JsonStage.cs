@@ -50,7 +50,7 @@ public sealed record JsonOptions : IStageOptions, IValidated
     }
 
     /// <returns>Null for an expression that fails at every line in Promtail and Alloy.</returns>
-    /// <exception cref="ComponentException">It is invalid.</exception>
+    /// <exception cref="ComponentException">The expression is invalid.</exception>
     internal static JmesPath? CompileExpression(string stage, string expression) =>
         JmesPath.TryCompile(expression, out var path, out var error, out var isLateInGo) || isLateInGo
             ? path
@@ -83,15 +83,16 @@ public sealed record JsonOptions : IStageOptions, IValidated
 
 /// <param name="Source">Slot to read, -1 for the line.</param>
 /// <param name="Plain">Slot and token of each key or dotted path.</param>
-/// <param name="Searches">Expressions that are more than keys.</param>
+/// <param name="Searches">The expressions that need the JMESPath evaluator, because they are not plain key
+/// paths.</param>
 /// <param name="Keys">Which top-level keys to extract under their own names; null for none.</param>
-/// <param name="Dropped">Null where malformed lines pass unchanged.</param>
+/// <param name="Dropped">Null if malformed lines pass unchanged.</param>
 internal sealed record JsonPlan(
     int Source, JsonPaths Paths, (int Slot, int Leaf)[] Plain, (int Slot, JmesPath Search)[] Searches,
     GoRegex? Keys, DropCounter? Dropped, Metric Failed);
 
-/// <summary>Reads all wanted keys of a line in one pass; copies nothing but what has escapes or
-/// another number format.</summary>
+/// <summary>Extracts all wanted keys of a JSON line in one pass. A value is only copied if it has to be unescaped or
+/// reformatted.</summary>
 internal sealed class JsonStage(JsonPlan plan) : Stage
 {
     public override void Apply(StageBatch batch)
@@ -129,8 +130,7 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
         return true;
     }
 
-    /// <summary>Evaluates expressions over the parsed document; one that fails on it leaves
-    /// its name as it is.</summary>
+    /// <summary>Evaluates the JMESPath expressions. If one fails, its extracted value is left unchanged.</summary>
     private void Search(StageBatch batch, int entry, ExtractedValue input)
     {
         // The parser of expressions rejects the raw control characters that the scanner lets pass in a string.
@@ -156,7 +156,7 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
         _ => ExtractedKind.String,
     };
 
-    /// <summary>Extracts the keys that match, of a text that was found well-formed.</summary>
+    /// <summary>Extracts the top-level keys that match the regex. The input must already be validated.</summary>
     private void TakeKeys(StageBatch batch, int entry, ExtractedValue input)
     {
         var at = 0;

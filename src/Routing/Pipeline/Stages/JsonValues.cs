@@ -6,11 +6,11 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <summary>Turns values of a JSON text in the arena into extracted values.</summary>
 internal static class JsonValues
 {
-    /// <summary>The text is <c>null</c>, which Go takes for an object without keys.</summary>
+    /// <summary>Whether the text is <c>null</c>, which Go accepts as an object without keys.</summary>
     public static bool IsNull(ReadOnlySpan<byte> json) => json.Trim(" \t\r\n"u8).SequenceEqual("null"u8);
 
-    /// <summary>Uses the bytes in place where they are the value as Go prints it, else adds them to the
-    /// arena.</summary>
+    /// <summary>Converts a JSON token to an extracted value. Its bytes are used in place if Go would print the value
+    /// the same way. Otherwise the converted text is added to the arena.</summary>
     /// <param name="start">Where the JSON text begins in the arena.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ExtractedValue Take(StageBatch batch, int start, in JsonToken token) =>
@@ -32,7 +32,7 @@ internal static class JsonValues
 
     private static ExtractedValue Unescaped(StageBatch batch, int start, int length)
     {
-        // Reserved first: the arena may move, the offset stays.
+        // Reserve before taking the source span, because the arena may move.
         var to = batch.Lines.Reserve(length).Span;
         var written = JsonLiteral.Unescape(batch.Lines.Bytes.Slice(start, length), to);
         return ExtractedValue.Text(batch.Lines.Advance(written), written);
@@ -49,7 +49,7 @@ internal static class JsonValues
             : new ExtractedValue(ExtractedKind.Number, batch.Lines.Advance(written), written);
     }
 
-    /// <summary>The text of a valid object or array in the arena.</summary>
+    /// <summary>Converts a valid object or array in the arena to a value with its canonical JSON text.</summary>
     public static ExtractedValue Container(StageBatch batch, int start, int length)
     {
         var json = batch.Lines.Bytes.Slice(start, length);

@@ -2,11 +2,12 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>What depends on an entry's labels alone: asked once a set, and remembered.</summary>
-/// <remarks>Safe from any thread, bounded by <see cref="PlacesMax"/>, like <see cref="LabelTransitions"/>.</remarks>
+/// <summary>Caches the result of a function that depends only on an entry's labels.</summary>
+/// <remarks>Thread-safe. The cache has <see cref="PlacesMax"/> slots, and works like that of
+/// <see cref="LabelTransitions"/>.</remarks>
 internal sealed class LabelSetAnswers<T>(Func<LabelSet, T> ask)
 {
-    /// <summary>Label sets whose answer is remembered.</summary>
+    /// <summary>The maximum number of cached label sets.</summary>
     public const int PlacesMax = 1024;
 
     private readonly Place?[] _places = new Place?[PlacesMax];

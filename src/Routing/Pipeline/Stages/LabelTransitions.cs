@@ -4,29 +4,27 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>What sets one label: remembers which set became which by which value, so that a warm line costs no
-/// string and no new set.</summary>
-/// <remarks>
-/// Safe from any thread without a lock: a place of the table holds an immutable transition or none, and whoever
-/// misses writes their own. Values that clash replace each other. Where that happens often, the table grows once.
-/// </remarks>
+/// <summary>Sets one label on label sets. It caches the resulting set for each original set and value, so that a cache
+/// hit allocates no string and no set.</summary>
+/// <remarks>Thread-safe without a lock: each slot of the table is empty or holds an immutable transition, and a thread
+/// that misses writes a new one. Colliding transitions replace each other. If that happens often, the table grows
+/// once.</remarks>
 public sealed class LabelTransitions(LabelSets sets, string name)
 {
-    /// <summary>Transitions remembered at first: enough for 200 streams with five values each; 8 KiB a label when
-    /// empty.</summary>
+    /// <summary>The initial number of slots. That is enough for 200 streams with five values each, and takes 8 KiB per
+    /// label while it is empty.</summary>
     public const int PlacesMax = 1024;
 
-    // A thousand tenants find their place nine times in ten.
+    // With this size, a thousand tenants hit the cache nine times in ten.
     private const int GrownPlacesMax = 8 * PlacesMax;
 
     private Transition?[] _places = new Transition?[PlacesMax];
-    private int _clashes; // threads may lose a count
+    private int _clashes; // approximate, because it is not synchronized
 
     public string Name { get; } = name;
 
-    /// <returns>The set with the label set to the value, without it when the value is empty; the same set when the
-    /// value
-    /// is no valid UTF-8 and so cannot be a label's.</returns>
+    /// <returns>The set with the label set to the value, or without the label if the value is empty. If the value is
+    /// not valid UTF-8, the set is returned unchanged.</returns>
     public LabelSet Apply(LabelSet from, ReadOnlySpan<byte> value)
     {
         var places = _places;

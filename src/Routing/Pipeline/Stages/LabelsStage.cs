@@ -8,7 +8,7 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <summary>Where <c>stage.labels</c> takes its values from.</summary>
 public enum LabelsSource
 {
-    /// <summary>What earlier stages extracted.</summary>
+    /// <summary>The values that earlier stages have extracted.</summary>
     Extracted,
 
     /// <summary>The entry's structured metadata.</summary>
@@ -42,7 +42,7 @@ public sealed record LabelsOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>Sets labels from extracted values; what has no text, or no valid UTF-8, sets none.</summary>
+/// <summary>Sets labels from extracted values. A value without text, or with invalid UTF-8, sets no label.</summary>
 internal sealed class LabelsStage(LabelTransitions[] labels, int[] slots) : Stage
 {
     public override void Apply(StageBatch batch)

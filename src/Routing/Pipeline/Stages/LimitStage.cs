@@ -7,7 +7,7 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.limit")]
 public sealed record LimitOptions : IStageOptions, IValidated
 {
-    /// <summary>Values of <see cref="ByLabel"/> that have a budget of their own, at the least.</summary>
+    /// <summary>The minimum number of values of <see cref="ByLabel"/> that get their own limit.</summary>
     public const int DistinctLabelsMin = 10_000;
 
     /// <summary>Lines per second.</summary>
@@ -57,7 +57,7 @@ public sealed record LimitOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>Tokens that come at a rate, up to a burst. Not for use from two threads at once.</summary>
+/// <summary>A token bucket with a refill rate per second and a burst size. Not thread-safe.</summary>
 internal sealed class TokenBucket(double rate, int burst)
 {
     private double _tokens = burst;
@@ -65,9 +65,9 @@ internal sealed class TokenBucket(double rate, int burst)
     private long _at = long.MinValue;
 
     /// <summary>Takes a token if there is one.</summary>
-    /// <param name="now">Nanoseconds.</param>
-    /// <param name="pause">As <see cref="ReadPause.Length"/>. Its lines may have come evenly, so they can borrow the
-    /// tokens of that time. The next pause repays them.</param>
+    /// <param name="now">A reading of the monotonic clock, in nanoseconds.</param>
+    /// <param name="pause">The <see cref="ReadPause.Length"/> before the batch. The lines may have been written evenly
+    /// during that pause, so they can borrow the tokens of that much time. The next pause repays them.</param>
     public bool TryTake(long now, long pause)
     {
         Refill(now);
@@ -77,8 +77,8 @@ internal sealed class TokenBucket(double rate, int burst)
         return true;
     }
 
-    /// <summary>Takes tokens, also those that have not come yet.</summary>
-    /// <returns>How long until the last of them has come.</returns>
+    /// <summary>Takes tokens, and goes into debt if there are too few.</summary>
+    /// <returns>How long the caller must wait until the debt is repaid.</returns>
     public TimeSpan Reserve(int tokens, long now)
     {
         Refill(now);
@@ -86,8 +86,8 @@ internal sealed class TokenBucket(double rate, int burst)
         return _tokens >= 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(-_tokens / rate);
     }
 
-    /// <summary>The tokens that are there now, or those that come in <paramref name="period"/> if they are
-    /// more. At least 1.</summary>
+    /// <summary>Returns the tokens that are available now, or those that are added in <paramref name="period"/> if that
+    /// is more. The result is at least 1.</summary>
     public int Measure(TimeSpan period, long now)
     {
         Refill(now);
@@ -106,16 +106,17 @@ internal sealed class TokenBucket(double rate, int burst)
     }
 }
 
-/// <summary>One budget for all sources of the component. Waiting holds up the batch, and with it the source.</summary>
-/// <param name="dropped">Null where it waits.</param>
+/// <summary>Applies one rate limit to all sources of the component. If it does not drop lines, it delays the batch, and
+/// with it the source.</summary>
+/// <param name="dropped">Null if the stage delays lines instead of dropping them.</param>
 internal sealed class LimitStage(TokenBucket bucket, DropCounter? dropped) : Stage
 {
-    /// <summary>How long one source uses the budget before the next source that waits.</summary>
+    /// <summary>How long one source may use the limit before the next waiting source gets a turn.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
 
-    /// <summary>The lines that can pass without waiting, or in one turn.</summary>
+    /// <summary>Returns how many lines can pass without waiting, or else in one turn.</summary>
     public int GetLinesMax(long elapsed)
     {
         lock (_gate) return bucket.Measure(Turn, elapsed);
@@ -140,7 +141,7 @@ internal sealed class LimitStage(TokenBucket bucket, DropCounter? dropped) : Sta
     }
 }
 
-/// <summary>A budget for each value of a label; entries without the label pass.</summary>
+/// <summary>Applies a separate rate limit to each value of a label. Entries without the label always pass.</summary>
 internal sealed class LabelLimitStage(string label, double rate, int burst, int valuesMax, StageCompiler compiler)
     : Stage
 {
@@ -178,7 +179,7 @@ internal sealed class LabelLimitStage(string label, double rate, int burst, int 
         if (_values.TryGetValue(value, out var known)) return known;
         if (_values.Count >= valuesMax)
         {
-            // Lines choose the values, so their series need the same limit.
+            // The values come from log lines, so the metric's series must be limited too.
             foreach (var forgotten in _values.Keys) compiler.ForgetDroppedByLabel(label, forgotten);
             _values.Clear();
         }
@@ -190,7 +191,7 @@ internal sealed class LabelLimitStage(string label, double rate, int burst, int 
     {
         public TokenBucket Bucket { get; } = bucket;
 
-        /// <summary>Null until a line is dropped: most values never get a series.</summary>
+        /// <summary>Null until a line is dropped, so that most values never get a metric series.</summary>
         public Metric? Dropped { get; set; }
     }
 }

@@ -44,8 +44,8 @@ public sealed record LogfmtOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>Of a key that occurs twice the last one counts; what stands before a fault in
-/// the text counts too.</summary>
+/// <summary>Extracts values from logfmt text. If a key occurs twice, the last value wins. Pairs before a syntax error
+/// are still extracted.</summary>
 internal sealed class LogfmtStage(int source, (byte[] Key, int Slot)[] keys, GoRegex? regex, Metric failed) : Stage
 {
     public override void Apply(StageBatch batch)
@@ -54,7 +54,7 @@ internal sealed class LogfmtStage(int source, (byte[] Key, int Slot)[] keys, GoR
         foreach (var entry in batch.Live)
         {
             if (!batch.TryInput(entry, source, out var input)) continue;
-            // No value is longer decoded than written, so the arena does not move while the line is read.
+            // Unescaping never makes a value longer, so after this the arena does not move while the line is read.
             batch.Lines.Reserve(input.Length);
             if (!TryExtract(batch, entry, input.Start, batch.Text(input))) malformed++;
         }

@@ -51,10 +51,11 @@ public sealed record LuhnOptions : IStageOptions, IValidated
         SkipRegex.Length == 0 ? null : GoRegex.Compile(SkipRegex));
 }
 
-/// <summary>A source that is no text leaves the line alone.</summary>
+/// <summary>Redacts the numbers that pass the Luhn check. If the source is not a string, the line is left
+/// unchanged.</summary>
 internal sealed class LuhnStage(int source, byte[] replacement, LuhnFinder finder, GoRegex? skips) : Stage
 {
-    // Start, end and the place of the delimiter that stays.
+    // Each number takes three offsets: its start, its end, and the start of the delimiter that is kept.
     private const int PlacesEach = 3;
 
     public override void Apply(StageBatch batch)
@@ -75,7 +76,8 @@ internal sealed class LuhnStage(int source, byte[] replacement, LuhnFinder finde
         if (skips is not null) ArrayPool<int>.Shared.Return(bounds);
     }
 
-    /// <summary>Finds the numbers that no match of the pattern covers as a whole.</summary>
+    /// <summary>Finds the numbers to redact, except those that a match of <c>skip_regex</c> covers
+    /// completely.</summary>
     private int Find(ReadOnlySpan<byte> text, int[] bounds, ref int[] found)
     {
         var (count, at) = (0, 0);
@@ -133,11 +135,11 @@ internal sealed class LuhnStage(int source, byte[] replacement, LuhnFinder finde
     }
 }
 
-/// <param name="Start">Of the first digit.</param>
-/// <param name="DigitsEnd">Behind the last digit.</param>
-/// <param name="End">Behind the last digit and the delimiters that follow it.</param>
-/// <param name="KeptFrom">Of several delimiters behind a number only the last stays, as in Alloy:
-/// from here to the end.</param>
+/// <param name="Start">The offset of the first digit.</param>
+/// <param name="DigitsEnd">The offset after the last digit.</param>
+/// <param name="End">The offset after the last digit and any delimiters that follow it.</param>
+/// <param name="KeptFrom">The text from this offset to <paramref name="End"/> is kept. Of several delimiters after a
+/// number, only the last is kept, as in Alloy.</param>
 internal readonly record struct LuhnNumber(int Start, int DigitsEnd, int End, int KeptFrom);
 
 /// <summary>Finds numbers whose check digit is right.</summary>
@@ -145,8 +147,9 @@ internal sealed class LuhnFinder(int lengthMin, string delimiters)
 {
     private readonly Rune[] _delimiters = [.. delimiters.EnumerateRunes()];
 
-    /// <summary>Finds the next one.</summary>
-    /// <param name="at">Where to look from; then where to go on.</param>
+    /// <summary>Finds the next number with a valid check digit.</summary>
+    /// <param name="at">The offset at which the search starts. It is advanced to where the next search should
+    /// start.</param>
     public bool TryFind(ReadOnlySpan<byte> text, ref int at, out LuhnNumber number)
     {
         number = default;
@@ -193,8 +196,8 @@ internal sealed class LuhnFinder(int lengthMin, string delimiters)
         else if (Rune.DecodeFromUtf8(text, out rune, out length) != OperationStatus.Done) length = 1;
     }
 
-    /// <summary>Takes digits from left to right. The check doubles every second one from the right, so both sums are
-    /// kept and change places at each digit.</summary>
+    /// <summary>Computes the Luhn checksum from left to right. The algorithm doubles every second digit from the right,
+    /// so both possible sums are kept, and swapped at each digit.</summary>
     private struct LuhnCheck
     {
         private ulong _value;
@@ -202,10 +205,11 @@ internal sealed class LuhnFinder(int lengthMin, string delimiters)
         private int _otherSum;
         private bool _isTooLong;
 
-        /// <summary>Of the digits, as Alloy measures their number.</summary>
+        /// <summary>The length of the digits in bytes, which is how Alloy measures a number.</summary>
         public int Bytes { get; private set; }
 
-        /// <summary>False also beyond 64 bits and for digits of other scripts.</summary>
+        /// <summary>Whether the check digit is valid. False also for numbers that exceed a signed 64-bit integer, and
+        /// for non-ASCII digits.</summary>
         public readonly bool IsRight => !_isTooLong && _value <= long.MaxValue && _sum % 10 == 0;
 
         public void Take(Rune rune, int length)

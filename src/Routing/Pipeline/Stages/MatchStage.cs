@@ -7,10 +7,10 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <summary>What to do with the entries that <c>stage.match</c> selects.</summary>
 public enum MatchAction
 {
-    /// <summary>They run through the nested stages; the others pass.</summary>
+    /// <summary>Matching entries run through the nested stages. The others pass unchanged.</summary>
     Keep,
 
-    /// <summary>They are dropped and counted.</summary>
+    /// <summary>Matching entries are dropped and counted.</summary>
     Drop,
 }
 
@@ -67,7 +67,8 @@ public sealed record MatchOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>A selector, which it asks once a label set, and line filters. Safe from any thread.</summary>
+/// <summary>Matches entries against a stream selector and line filters. The selector's result is cached for each label
+/// set. Thread-safe.</summary>
 internal sealed class EntryMatcher(StreamSelector selector, LineFilter[] filters)
 {
     private readonly LabelSetAnswers<bool> _selects = new(selector.IsMatch);
@@ -94,7 +95,8 @@ internal sealed class MatchDropStage(EntryMatcher matcher, DropCounter dropped) 
     }
 }
 
-/// <summary>Runs nested stages over the entries that match; then all stand in the order in which they came.</summary>
+/// <summary>Runs nested stages on the matching entries, and then merges them with the others in their original
+/// order.</summary>
 internal sealed class MatchStage(EntryMatcher matcher, StageChain stages) : Stage
 {
     public StageChain Stages => stages;

@@ -3,12 +3,12 @@ using Weir.Protocol.Loki;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>Sets pairs of one entry's structured metadata, each name once. What is changed or added moves to the end of
-/// the arena.</summary>
+/// <summary>Sets pairs in one entry's structured metadata, with at most one pair per name. Changed metadata is
+/// rewritten at the end of the arena.</summary>
 internal readonly ref struct MetadataAppender(StageBatch batch, int entry)
 {
-    /// <summary>Sets a pair, unless the value has no text or is no UTF-8.</summary>
-    /// <returns>It was set.</returns>
+    /// <summary>Sets a pair, unless the value has no text or is not valid UTF-8.</summary>
+    /// <returns>Whether the pair was set.</returns>
     public bool TrySet(ReadOnlySpan<byte> name, ExtractedValue value)
     {
         if (!value.HasText || !Utf8.IsValid(batch.Text(value))) return false;
@@ -17,7 +17,8 @@ internal readonly ref struct MetadataAppender(StageBatch batch, int entry)
         return true;
     }
 
-    /// <summary>Sets a pair whose name lies in the arena, unless one of both is no text.</summary>
+    /// <summary>Sets a pair whose name lies in the arena, unless the name or the value is not valid UTF-8
+    /// text.</summary>
     public void TrySet(int nameStart, int nameLength, ExtractedValue value)
     {
         if (!value.HasText || !Utf8.IsValid(batch.Lines.Bytes.Slice(nameStart, nameLength))) return;
@@ -33,7 +34,8 @@ internal readonly ref struct MetadataAppender(StageBatch batch, int entry)
         Write(name, value);
     }
 
-    /// <summary>Room for all pairs and one more: after it the arena does not move while they are written.</summary>
+    /// <summary>Reserves room for all existing pairs and one more, so that the arena does not move while they are
+    /// written.</summary>
     private void ReserveFor(int nameLength, int valueLength) => batch.Lines.Reserve(
         batch.Lines[entry].MetadataLength + PushRequestWriter.MetadataBytes(nameLength, valueLength));
 

@@ -5,10 +5,10 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>A <c>metric.*</c> block as it is configured, its arguments valid.</summary>
+/// <summary>The validated arguments of a <c>metric.*</c> block.</summary>
 public interface IMetricOptions
 {
-    /// <summary>Makes the metric and what the stage does for it.</summary>
+    /// <summary>Creates the metric, and the rule by which the stage updates it.</summary>
     internal MetricRule Compile(StageCompiler compiler);
 }
 
@@ -69,7 +69,8 @@ public abstract record MetricOptions : IValidated
     [Argument("value")]
     public string Value { get; init; } = "";
 
-    /// <summary>Other characters become underscores, which is how Promtail and Alloy expose them.</summary>
+    /// <summary>The metric's name with its prefix. Invalid characters become underscores, which is how Promtail and
+    /// Alloy expose them.</summary>
     internal string FullName => string.Concat(GivenName.Select((letter, i) =>
         char.IsAsciiLetter(letter) || letter == ':' || (i > 0 && char.IsAsciiDigit(letter)) ? letter : '_'));
 
@@ -158,7 +159,7 @@ public sealed record GaugeOptions : MetricOptions, IMetricOptions
 [BlockName("metric.histogram")]
 public sealed record HistogramOptions : MetricOptions, IMetricOptions
 {
-    // What Prometheus's client takes where none are given: seconds of a request.
+    // The default buckets of Prometheus' client, which are meant for request durations in seconds.
     private static readonly double[] DefaultBuckets = [.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10];
 
     /// <summary>Upper bounds of the buckets, in increasing order.</summary>

@@ -4,7 +4,7 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>Numbers for metrics, as texts of lines have them.</summary>
+/// <summary>Parses extracted text as the value of a metric.</summary>
 internal static class MetricValues
 {
     private const int StackLengthMax = 128;
@@ -12,7 +12,7 @@ internal static class MetricValues
     private const NumberStyles Number =
         NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
 
-    /// <summary>Reads a finite number, or a duration as Go writes it in seconds: <c>1m30s</c> is 90.</summary>
+    /// <summary>Parses a finite number, or a Go duration, which is converted to seconds: <c>1m30s</c> is 90.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double value)
     {
         if (double.TryParse(text, Number, CultureInfo.InvariantCulture, out value)) return double.IsFinite(value);

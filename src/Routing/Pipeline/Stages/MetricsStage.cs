@@ -19,28 +19,28 @@ public sealed record MetricsOptions : IStageOptions
 /// <summary>What a metric does with one line's value.</summary>
 internal enum MetricAction : byte { Increment, Decrement, Add, Subtract, Set, Observe }
 
-/// <summary>What makes a metric of a line.</summary>
+/// <summary>The input from which a metric is updated.</summary>
 internal enum MetricInput : byte
 {
-    /// <summary>An extracted value, and only where there is one.</summary>
+    /// <summary>An extracted value. Lines without that value are skipped.</summary>
     Value,
 
     /// <summary>Every line.</summary>
     Line,
 
-    /// <summary>The bytes of every line.</summary>
+    /// <summary>The length of every line in bytes.</summary>
     LineBytes,
 }
 
-/// <param name="Slot">Of the value.</param>
-/// <param name="Wanted">What the value must be; null for any.</param>
-/// <param name="Unreadable">Lines whose value is no number that fits.</param>
-/// <param name="Uncounted">Lines of streams beyond <see cref="StreamMetric.SeriesMax"/>.</param>
+/// <param name="Slot">The slot of the extracted value.</param>
+/// <param name="Wanted">The text that the value must equal. Null for any value.</param>
+/// <param name="Unreadable">Counts the lines whose value is not a valid number for the metric.</param>
+/// <param name="Uncounted">Counts the lines of streams beyond <see cref="StreamMetric.SeriesMax"/>.</param>
 internal sealed record MetricRule(
     StreamMetric Metric, MetricAction Action, MetricInput Input, int Slot, byte[]? Wanted, Metric Unreadable,
     Metric Uncounted);
 
-/// <summary>Counts one metric after the other over the whole batch, under its gate. Lines go on unchanged.</summary>
+/// <summary>Updates each metric in turn from the whole batch, under that metric's lock. Lines pass unchanged.</summary>
 internal sealed class MetricsStage(MetricRule[] rules) : Stage
 {
     public override void Apply(StageBatch batch)

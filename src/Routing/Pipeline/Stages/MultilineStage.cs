@@ -39,21 +39,20 @@ public sealed record MultilineOptions : IStageOptions, IValidated
         UnixNanoseconds.Of(WaitMax), TrimsNewlines);
 }
 
-/// <summary>
-/// A block takes time, labels and values of its first line; lines before a stream's first block pass. A block goes out
-/// when the next begins, when it is full, and when no line came for a while; what follows a full one begins another
-/// under the same head.
-/// </summary>
-/// <param name="waitMax">Nanoseconds.</param>
+/// <summary>Joins lines into blocks. A block has the time, labels and values of its first line, and lines before a
+/// stream's first block pass unchanged. A block is flushed when the next one begins, when it is full, or when its
+/// stream has been silent for a while. Lines after a full block form a new block with the same time, labels and
+/// values.</summary>
+/// <param name="waitMax">The longest wait for a block's next line, in nanoseconds.</param>
 internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitMax, bool trims) : HoldingStage
 {
-    /// <summary>Streams with a block at a time; one more and the blocks of all go out first.</summary>
+    /// <summary>The maximum number of streams with a block. One more stream flushes all blocks first.</summary>
     public const int StreamsMax = 1000;
 
-    /// <summary>A block that reaches this goes out, as no fragment could hold more.</summary>
+    /// <summary>A block that reaches this size is flushed, because a fragment could not hold more.</summary>
     public const int BlockBytesMax = 1024 * 1024;
 
-    /// <summary>Lines of a source that all blocks together hold back; beyond it all of them go out.</summary>
+    /// <summary>The maximum size of all held blocks of one source. Above it, all of them are flushed.</summary>
     public const int HeldBytesMax = 8 * 1024 * 1024;
 
     private readonly Dictionary<LabelSet, Block> _blocks = [];
@@ -145,7 +144,8 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
         }
 
         var before = block.Head.LineLength;
-        // Go joins by what the buffer holds: an empty first line leaves no break.
+        // As in Go's implementation, a line break is only added if the buffer is not empty, so an empty first line
+        // leaves none.
         if (block.Head.LineLength > 0) block.Head.AppendLine("\n"u8);
         block.Head.AppendLine(line);
         block.Lines++;
@@ -176,13 +176,14 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
     {
         if (block.Lines == 0) return;
         _heldBytes -= block.Head.LineLength;
-        // The head stays: lines without a first one may still follow.
+        // The block keeps its time, labels and values, because more continuation lines may follow.
         batch.Emit(block.Head.RestoreLine(batch, order));
         block.Lines = 0;
         _open--;
     }
 
-    /// <summary>A stream's block, or between two its last head.</summary>
+    /// <summary>A stream's open block. Between two blocks, it keeps the time, labels and values of the last first
+    /// line.</summary>
     private sealed class Block(LabelSet labels, HeldEntry head)
     {
         public LabelSet Labels { get; } = labels;

@@ -18,7 +18,8 @@ public sealed record OutputOptions : IStageOptions, IValidated
     public Stage Compile(StageCompiler compiler) => new OutputStage(compiler.Slots.Add(Source));
 }
 
-/// <summary>Where the value is absent or has no text, the line stays. No byte is copied.</summary>
+/// <summary>Replaces the line with an extracted value, without copying it. If the value is missing or has no text, the
+/// line is unchanged.</summary>
 internal sealed class OutputStage(int slot) : Stage
 {
     public override void Apply(StageBatch batch)

@@ -40,11 +40,12 @@ public sealed record PackOptions : IStageOptions, IValidated
     }
 }
 
-/// <param name="Key">As JSON.</param>
+/// <param name="Key">The name as a quoted JSON string.</param>
 internal readonly record struct PackedName(byte[] Key, int Slot, LabelTransitions Label);
 
-/// <summary>Values without text are not packed, and their labels stay.</summary>
-/// <param name="names">Sorted.</param>
+/// <summary>Packs extracted values and the line into a JSON object. Values without text are not packed, and their
+/// labels stay.</summary>
+/// <param name="names">The names to pack, sorted.</param>
 internal sealed class PackStage(PackedName[] names, bool stampsNow) : Stage
 {
     public const string EntryKey = "_entry";
@@ -55,7 +56,7 @@ internal sealed class PackStage(PackedName[] names, bool stampsNow) : Stage
         for (var i = 0; i < live.Length; i++)
         {
             Pack(batch, live[i]);
-            // Nanoseconds apart: a destination takes equal lines of one time for one.
+            // The timestamps differ by a nanosecond, because Loki would deduplicate equal lines with the same time.
             if (stampsNow) batch.Lines[live[i]].Timestamp = batch.Now + i;
         }
     }
@@ -69,7 +70,7 @@ internal sealed class PackStage(PackedName[] names, bool stampsNow) : Stage
             if (value.HasText) bytes += name.Key.Length + value.Length * JsonQuote.GrowthMax + 4;
         }
 
-        // Reserved before any text is taken: the arena does not move below.
+        // Reserve before taking any span, so that the arena does not move in the code below.
         var to = batch.Lines.Reserve(bytes).Span;
         var written = 0;
         to[written++] = (byte)'{';

@@ -44,7 +44,8 @@ public sealed record PatternOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>Without a match nothing changes; nothing is copied.</summary>
+/// <summary>Extracts the captures of a LogQL pattern without copying them. An entry that does not match is
+/// unchanged.</summary>
 internal sealed class PatternStage(
     int source, LinePattern pattern, (int Slot, LabelTransitions? Label)[] captures, Metric failed) : Stage
 {

@@ -4,15 +4,17 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>Estimates how long the lines of a source's batch have collected while Weir paused between two reads.
-/// </summary>
+/// <summary>Estimates how long the lines of a batch have accumulated while Weir paused between two reads of the
+/// source.</summary>
 /// <remarks>All times are nanoseconds.</remarks>
 internal sealed class ReadPause
 {
-    /// <summary>Covers the longest regular pause, which is 560 ms for a file, and a late wakeup.</summary>
+    /// <summary>The longest gap that counts fully as a pause. It covers the longest regular pause, which is 560 ms for
+    /// a file, and a late wakeup.</summary>
     public const long LengthMax = UnixNanoseconds.PerSecond * 3 / 4;
 
-    /// <summary>A silent connection waits for ticks for three more seconds. Later lines are read at once.</summary>
+    /// <summary>Up to this gap, a batch may have waited for one read tick, because a silent connection stays on the
+    /// tick schedule for three more seconds. Later lines are read at once.</summary>
     public const long QuietTime = UnixNanoseconds.PerSecond * 7 / 2;
 
     private long? _readAt;
@@ -24,7 +26,7 @@ internal sealed class ReadPause
     public void NoteBatch(LogBatch batch, long elapsed)
     {
         Length = 0;
-        // A request that waits for its answer is never paused.
+        // A sender that waits for its response is never paused.
         if (batch.Count == 0 || batch.Checkpoint is { IsAwaited: true }) return;
         var gap = elapsed - _readAt ?? long.MaxValue;
         _readAt = elapsed;

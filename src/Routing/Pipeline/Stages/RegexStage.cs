@@ -47,11 +47,12 @@ public sealed record RegexOptions : IStageOptions, IValidated
     }
 }
 
-/// <param name="Index">Its number in the pattern.</param>
-/// <param name="Label">Null where it becomes no label.</param>
+/// <param name="Index">The number of the group in the pattern.</param>
+/// <param name="Label">Null if the group does not become a label.</param>
 internal readonly record struct RegexGroup(int Index, int Slot, LabelTransitions? Label);
 
-/// <summary>A group that took no part in the match is an empty text. Without a match nothing changes.</summary>
+/// <summary>Extracts the named groups of a regular expression. A group that took no part in the match becomes an empty
+/// string. An entry that does not match is unchanged.</summary>
 internal sealed class RegexStage(int source, GoRegex regex, RegexGroup[] groups, Metric failed) : Stage
 {
     public override void Apply(StageBatch batch)

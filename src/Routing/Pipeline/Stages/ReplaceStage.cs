@@ -51,16 +51,15 @@ public sealed record ReplaceOptions : IStageOptions, IValidated
 }
 
 /// <param name="Source">Slot to read and set, -1 for the line.</param>
-/// <param name="Plain">The replacement, where the template is nothing but text.</param>
+/// <param name="Plain">The replacement if the template is plain text; otherwise null.</param>
 /// <param name="Named">Group and slot of each named group.</param>
 internal sealed record ReplacePlan(
     int Source, GoRegex Regex, byte[]? Plain, GoTemplate Template, TemplateNames Names, (int Group, int Slot)[] Named,
     Func<long, TemplateSurroundings> Surroundings, Metric Unmatched, Metric Failed);
 
-/// <summary>
-/// A group inside a group is not replaced, nor is one that took no part. A named group is extracted as what replaced it
-/// in the first match. Where the template fails for any group, the entry stays as it is.
-/// </summary>
+/// <summary>Replaces the groups of each match. Nested groups, and groups that took no part in the match, are not
+/// replaced. A named group's extracted value is its replacement in the first match. If the template fails for any
+/// group, the entry is unchanged.</summary>
 internal sealed class ReplaceStage(ReplacePlan plan) : Stage
 {
     public override void Apply(StageBatch batch)
@@ -79,7 +78,8 @@ internal sealed class ReplaceStage(ReplacePlan plan) : Stage
         if (failed > 0) plan.Failed.Add(failed);
     }
 
-    /// <summary>One batch's run: the bounds of the matches in a text, and what replaces its groups.</summary>
+    /// <summary>The working state for one batch: the bounds of the matches in the current text, and the replacements of
+    /// their groups.</summary>
     private struct Work(StageBatch batch, ReplacePlan plan)
     {
         private readonly int _each = plan.Regex.BoundsEach;
@@ -141,7 +141,7 @@ internal sealed class ReplaceStage(ReplacePlan plan) : Stage
             return true;
         }
 
-        /// <summary>Puts the text together from what stays and what replaces groups.</summary>
+        /// <summary>Assembles the result from the unchanged text and the replacements.</summary>
         private readonly void Build(int entry, ExtractedValue input)
         {
             var start = batch.Lines.BytesUsed;
@@ -169,7 +169,8 @@ internal sealed class ReplaceStage(ReplacePlan plan) : Stage
         private readonly void Extract(int entry, int group, int slot)
         {
             var bound = group * 2;
-            // A group that took no part is an empty text: replaced only if some group was one.
+            // A group that took no part counts as an empty string. It only has a replacement if some other group
+            // matched the empty string.
             if (_bounds[bound] < 0) bound = FirstEmpty();
             if (bound >= 0) batch.Set(entry, slot, ExtractedValue.Text(_places[bound], _places[bound + 1]));
         }

@@ -23,8 +23,8 @@ public sealed record SamplingOptions : IStageOptions, IValidated
         Rate, compiler.Random, compiler.Random, compiler.Dropped(Reason.Length == 0 ? "sampling_stage" : Reason));
 }
 
-/// <param name="random">This instance's own.</param>
-/// <param name="seeds">Gives each source's instance its seed.</param>
+/// <param name="random">The generator of this instance.</param>
+/// <param name="seeds">The shared generator from which each source's instance gets its seed.</param>
 internal sealed class SamplingStage(double rate, Random random, Random seeds, DropCounter dropped) : Stage
 {
     public override Stage Instantiate()

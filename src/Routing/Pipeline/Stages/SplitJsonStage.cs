@@ -8,8 +8,8 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.split_json")]
 public sealed record SplitJsonOptions : IStageOptions, IValidated
 {
-    /// <summary>Elements of a line at the most; longer arrays go on as they are. Each costs
-    /// an entry in memory.</summary>
+    /// <summary>The maximum number of elements, because each becomes an entry in memory. Longer arrays pass
+    /// unchanged.</summary>
     public const int ElementsMax = 65_536;
 
     /// <summary>Extracted value to read. When it is not set, the line.</summary>
@@ -23,10 +23,8 @@ public sealed record SplitJsonOptions : IStageOptions, IValidated
         compiler.Failed("split_json", "malformed"));
 }
 
-/// <summary>
-/// Elements stay byte for byte, with time, labels, metadata and extracted values of their line. Of an empty array
-/// nothing is left. What is no array goes on unchanged.
-/// </summary>
+/// <summary>Turns each element of a JSON array into an entry, with the element's exact bytes and the time, labels,
+/// metadata and extracted values of the original. An empty array is dropped. Other input passes unchanged.</summary>
 internal sealed class SplitJsonStage(int source, DropCounter dropped, Metric failed) : Stage
 {
     public override void Apply(StageBatch batch)
@@ -53,7 +51,7 @@ internal sealed class SplitJsonStage(int source, DropCounter dropped, Metric fai
         if (malformed > 0) failed.Add(malformed);
     }
 
-    /// <summary>Checks the whole of an array.</summary>
+    /// <summary>Validates a whole array, and counts its elements.</summary>
     private static bool TryCount(ReadOnlySpan<byte> text, out int count)
     {
         count = 0;
@@ -71,7 +69,7 @@ internal sealed class SplitJsonStage(int source, DropCounter dropped, Metric fai
             var elements = new JsonScanner(batch.Text(input), []) { Offset = at };
             if (!elements.TryElement(isFirst, out var element)) return;
             at = elements.Offset;
-            // A string's place is without its quotes.
+            // The token of a string does not include its quotes.
             var quotes = element.Kind == JsonTokenKind.String ? 1 : 0;
             var made = batch.Copy(entry);
             ref var target = ref batch.Lines[made];

@@ -3,12 +3,12 @@ using System.Text;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>Values under names that only the lines bring (the <c>regex</c> of json and logfmt): a list an entry,
-/// beside the table.</summary>
+/// <summary>Stores extracted values whose names are only known at run time, as with the <c>regex</c> of the json and
+/// logfmt stages. Each entry has a list of them, beside the table of slots.</summary>
 public sealed partial class StageBatch
 {
-    /// <summary>Run-time names kept an entry; further ones are ignored, so a hostile line costs no more than a long
-    /// one.</summary>
+    /// <summary>The maximum number of run-time names per entry. Further names are ignored, so that a hostile line costs
+    /// no more than a long one.</summary>
     public const int NamesMax = 512;
 
     /// <summary>Longest run-time name that is looked up.</summary>
@@ -18,8 +18,8 @@ public sealed partial class StageBatch
     private int[] _namedHeads = [];
     private int _namedCount;
 
-    /// <summary>Sets a value under a name of the arena: its slot, if a stage mentions the name, else the entry's
-    /// list.</summary>
+    /// <summary>Sets a value whose name lies in the arena. It goes into the name's slot if a stage mentions that name,
+    /// and otherwise into the entry's list.</summary>
     public void SetNamed(int entry, int nameStart, int nameLength, ExtractedValue value)
     {
         var name = Lines.Bytes.Slice(nameStart, nameLength);
@@ -48,7 +48,8 @@ public sealed partial class StageBatch
         _namedHeads[entry] = _namedCount;
     }
 
-    /// <summary>The entry's values under run-time names, newest first: begin with 0 and go on until false.</summary>
+    /// <summary>Iterates over the entry's values with run-time names, newest first. Start with a cursor of 0, and call
+    /// until the result is false.</summary>
     public bool NextNamed(int entry, ref int cursor, out NamedValue named)
     {
         named = default;
@@ -60,8 +61,8 @@ public sealed partial class StageBatch
         return true;
     }
 
-    /// <summary>The value under a name that no slot may have: the entry's list, then the labels with which it
-    /// came.</summary>
+    /// <summary>Returns the value of a name that may have no slot. It falls back to the entry's list, and then to the
+    /// labels that the entry arrived with.</summary>
     public ExtractedValue GetNamed(int entry, string name)
     {
         Span<byte> utf8 = stackalloc byte[NameBytesMax];
@@ -72,8 +73,8 @@ public sealed partial class StageBatch
         return ExtractedValue.Text(Lines.Append(bytes), bytes.Length);
     }
 
-    /// <summary>Whether there is a value under a name of any origin.</summary>
-    /// <param name="name">Letters, digits and underscores; not in the arena.</param>
+    /// <summary>Whether the entry has an extracted value or an original label with this name.</summary>
+    /// <param name="name">The name. It must not lie in the arena, and matches a label only if it is ASCII.</param>
     public bool Has(int entry, ReadOnlySpan<byte> name)
     {
         if (TryFind(entry, name, out var value)) return value.Exists;
@@ -82,7 +83,7 @@ public sealed partial class StageBatch
         return false;
     }
 
-    /// <summary>Looks in the table and the entry's list.</summary>
+    /// <summary>Looks up a name in the table of slots, and then in the entry's list.</summary>
     private bool TryFind(int entry, ReadOnlySpan<byte> name, out ExtractedValue value)
     {
         if (Slots.TryFind(name, out var slot))
@@ -103,7 +104,7 @@ public sealed partial class StageBatch
         return false;
     }
 
-    /// <summary>Gives a new entry the list of another.</summary>
+    /// <summary>Copies the values with run-time names from one entry to a new one.</summary>
     private void CopyNamed(int from, int to)
     {
         var cursor = 0;
@@ -131,6 +132,6 @@ public sealed partial class StageBatch
     }
 }
 
-/// <summary>A value under a run-time name; both lie in the arena.</summary>
-/// <param name="Next">The next one of the same entry, 1-based; 0 at the end.</param>
+/// <summary>An extracted value with a run-time name. Both the name and the value lie in the arena.</summary>
+/// <param name="Next">The 1-based index of the entry's next value, or 0 at the end.</param>
 public readonly record struct NamedValue(int NameStart, int NameLength, ExtractedValue Value, int Next);

@@ -6,20 +6,18 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>A batch on its way through the stages: its entries, which of them live and in what order, and the values
-/// extracted from them.</summary>
-/// <remarks>
-/// The values are a table, a row an entry and a column a name known when the configuration was loaded
-/// (<see cref="SlotTable"/>); their text lies in the arena of <see cref="Lines"/>. Whatever adds to the arena may move
-/// it: take values (offsets) first, spans last. One per source, used by its loop only; the memory is rented for the
-/// time of one batch.
-/// </remarks>
+/// <summary>A batch while the stages process it: its entries, which of them are still live and in what order, and their
+/// extracted values.</summary>
+/// <remarks>The values form a table, with a row for each entry and a column for each name that is known when the
+/// configuration loads (<see cref="SlotTable"/>). Their text lies in the arena of <see cref="Lines"/>. Adding to the
+/// arena may move it, so get values (offsets) first and spans last. Each source has one instance, which only its loop
+/// uses. The memory is rented for one batch at a time.</remarks>
 public sealed partial class StageBatch(SlotTable slots)
 {
-    /// <summary>Comes before every entry of the batch: what was held and whose wait is over.</summary>
+    /// <summary>The order for a released entry that must come before every entry of the batch.</summary>
     public const int OrderFirst = -1;
 
-    /// <summary>Comes after every entry of the batch.</summary>
+    /// <summary>The order for a released entry that must come after every entry of the batch.</summary>
     public const int OrderLast = int.MaxValue;
 
     private readonly LabelText[] _labelTexts = new LabelText[slots.Count];
@@ -41,13 +39,13 @@ public sealed partial class StageBatch(SlotTable slots)
     /// <summary>Nanoseconds since the epoch, the same for all entries of the batch.</summary>
     public long Now { get; private set; }
 
-    /// <summary>Nanoseconds of a clock that nobody sets: rate limits are measured by it.</summary>
+    /// <summary>A reading of the monotonic clock in nanoseconds, for rate limits.</summary>
     public long Elapsed { get; private set; }
 
-    /// <summary>No more lines come: whatever is held goes out.</summary>
+    /// <summary>Whether no more lines will come, so that stages must release all held lines.</summary>
     public bool Ending { get; private set; }
 
-    /// <summary>Nanoseconds of the clock that times held lines. It stands still while Weir itself waits.</summary>
+    /// <summary>The clock by which held lines time out, in nanoseconds. It stops while Weir is delayed.</summary>
     internal long Silence { get; set; }
 
     internal ReadPause Pause { get; } = new();
@@ -55,14 +53,14 @@ public sealed partial class StageBatch(SlotTable slots)
     /// <summary>How long the batch must wait before it goes on, for stages that limit a rate.</summary>
     public TimeSpan Delay { get; private set; }
 
-    /// <summary>Indexes of the entries that are left, in the order in which they leave. A filter writes those it
-    /// keeps to the front.</summary>
+    /// <summary>The indexes of the remaining entries, in output order. A filter moves the indexes that it keeps to the
+    /// front, and then truncates the list.</summary>
     public Span<int> Live => _live.AsSpan(0, _liveCount);
 
-    /// <summary>What stages dropped on purpose, since the batch began; it stays until the next one.</summary>
+    /// <summary>The lines that stages dropped from this batch, by reason. Valid until the next batch.</summary>
     public IReadOnlyList<(string Reason, int Lines)> Dropped => _dropped;
 
-    /// <summary>Begins with every entry of the batch alive and nothing extracted but its labels.</summary>
+    /// <summary>Starts a batch. All entries are live, and their labels are the only extracted values.</summary>
     public void Begin(LogBatch lines, long now, long elapsed, bool ending)
     {
         _lines = lines;
@@ -87,7 +85,7 @@ public sealed partial class StageBatch(SlotTable slots)
         _liveCount = count;
     }
 
-    /// <summary>Leaves in the batch what is alive, in its order, and gives the memory back.</summary>
+    /// <summary>Leaves only the live entries in the batch, in output order, and returns the rented memory.</summary>
     public void End()
     {
         Lines.Keep(Live);
@@ -102,15 +100,14 @@ public sealed partial class StageBatch(SlotTable slots)
         _liveCount = count;
     }
 
-    /// <summary>Keeps the first <paramref name="count"/> of <see cref="Live"/>, and drops the others on
-    /// purpose.</summary>
+    /// <summary>Keeps the first <paramref name="count"/> live entries, and counts the others as dropped.</summary>
     public void Truncate(int count, DropCounter dropped)
     {
         CountDropped(_liveCount - count, dropped);
         Truncate(count);
     }
 
-    /// <summary>Entries that are not emitted are dropped on purpose.</summary>
+    /// <summary>Counts entries that a stage drops deliberately by not emitting them.</summary>
     public void CountDropped(int count, DropCounter dropped)
     {
         if (count == 0) return;
@@ -135,7 +132,7 @@ public sealed partial class StageBatch(SlotTable slots)
         _liveCount = _nextCount;
     }
 
-    /// <summary>Takes entries that were set aside back among the live ones, in the batch's order.</summary>
+    /// <summary>Merges entries that were set aside back into the live ones, in the batch's order.</summary>
     /// <param name="aside">In ascending order.</param>
     public void Merge(ReadOnlySpan<int> aside)
     {
@@ -152,13 +149,12 @@ public sealed partial class StageBatch(SlotTable slots)
         FinishOutput();
     }
 
-    /// <summary>Where an entry stands among the others; an entry made from it takes the same.</summary>
+    /// <summary>Returns an entry's sort key within the batch. Entries derived from it get the same key.</summary>
     public int OrderOf(int entry) => _orders[entry];
 
-    /// <summary>Adds an entry to the batch; it lives once it is emitted. Spans of entries taken before are
-    /// void.</summary>
-    /// <param name="origin">The labels with which it came: the extracted values that no stage has set.</param>
-    /// <returns>Its index.</returns>
+    /// <summary>Adds an entry, which becomes live once it is emitted. Invalidates earlier spans of entries.</summary>
+    /// <param name="origin">The entry's original labels, which are its default extracted values.</param>
+    /// <returns>The index of the new entry.</returns>
     public int Add(in Entry entry, LabelSet origin, int order)
     {
         var index = Lines.Count;
@@ -173,8 +169,8 @@ public sealed partial class StageBatch(SlotTable slots)
         return index;
     }
 
-    /// <summary>Adds an entry like another, with its extracted values.</summary>
-    /// <returns>Its index; it is not emitted yet.</returns>
+    /// <summary>Adds a copy of an entry, including its extracted values.</summary>
+    /// <returns>The index of the copy. The caller still has to emit it.</returns>
     public int Copy(int entry)
     {
         var copied = Lines[entry];
@@ -184,13 +180,13 @@ public sealed partial class StageBatch(SlotTable slots)
         return index;
     }
 
-    /// <summary>The labels with which the entry came.</summary>
+    /// <summary>Returns the labels that the entry arrived with.</summary>
     public LabelSet OriginOf(int entry) => _origins[entry];
 
-    /// <summary>At least this long must the batch wait.</summary>
+    /// <summary>Makes the batch wait at least this long before it is sent on.</summary>
     public void DelayFor(TimeSpan delay) => Delay = delay > Delay ? delay : Delay;
 
-    /// <summary>The value of a slot. May add to the arena: take it before any span.</summary>
+    /// <summary>Returns the value of a slot. This may move the arena, so call it before taking any span.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ExtractedValue Get(int entry, int slot)
     {
@@ -205,7 +201,7 @@ public sealed partial class StageBatch(SlotTable slots)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> Text(in ExtractedValue value) => Lines.Bytes.Slice(value.Start, value.Length);
 
-    /// <summary>The line of an entry (slot -1) or the text of a slot, as a stage's <c>source</c> names it.</summary>
+    /// <summary>Gets a stage's input: the entry's line for slot -1, or else the text of the slot.</summary>
     /// <returns>False when the slot is absent or has no text.</returns>
     public bool TryInput(int entry, int slot, out ExtractedValue input)
     {
@@ -213,8 +209,7 @@ public sealed partial class StageBatch(SlotTable slots)
         return input.HasText;
     }
 
-    /// <summary>Begins a nested pipeline: the labels as they are now become extracted values, over whatever those
-    /// were.</summary>
+    /// <summary>Prepares a nested pipeline: the current labels overwrite the extracted values of their names.</summary>
     public void TakeLabelsAsValues()
     {
         foreach (var entry in Live)
@@ -222,7 +217,7 @@ public sealed partial class StageBatch(SlotTable slots)
             var labels = Lines[entry].Labels;
             for (var slot = 0; slot < Slots.Count; slot++)
             {
-                // What the old labels gave must be taken before they are forgotten.
+                // Values from the old labels must be materialized before the origin is replaced.
                 var now = FromLabel(labels, slot);
                 if (now.Exists) Set(entry, slot, now);
                 else Get(entry, slot);
@@ -232,7 +227,7 @@ public sealed partial class StageBatch(SlotTable slots)
         }
     }
 
-    /// <summary>The label of a slot's name, written to the arena once a batch and label set.</summary>
+    /// <summary>Returns the label with the slot's name as a value. Its text is reused for the same label set.</summary>
     private ExtractedValue FromLabel(LabelSet labels, int slot)
     {
         ref var known = ref _labelTexts[slot];

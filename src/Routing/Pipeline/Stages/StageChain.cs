@@ -31,7 +31,7 @@ public sealed class StageChain
         }
     }
 
-    /// <summary>The chain as one source uses it: the same one where no stage has state.</summary>
+    /// <summary>Returns the chain for one source. If no stage has state, this is the same object.</summary>
     public StageChain Instantiate()
     {
         var instances = new Stage[_stages.Length];

@@ -6,40 +6,40 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>A <c>stage.*</c> block as it is configured, its arguments valid.</summary>
+/// <summary>The validated arguments of a <c>stage.*</c> block.</summary>
 public interface IStageOptions
 {
-    /// <summary>Makes the stage.</summary>
+    /// <summary>Creates the stage.</summary>
     Stage Compile(StageCompiler compiler);
 }
 
 /// <summary>Reads the whole of a file.</summary>
-/// <exception cref="IOException">It cannot be read, or is too large.</exception>
-/// <exception cref="UnauthorizedAccessException">It must not be read.</exception>
+/// <exception cref="IOException">The file cannot be read, or is too large.</exception>
+/// <exception cref="UnauthorizedAccessException">Reading the file is not allowed.</exception>
 public delegate byte[] FileReader(string path);
 
-/// <summary>What stages may read of the process they run in.</summary>
-/// <param name="Files">By their paths.</param>
-/// <param name="Variable">A variable of the environment; null when it is not set.</param>
+/// <summary>The files and environment variables that stages may read.</summary>
+/// <param name="Files">Reads a file by its path.</param>
+/// <param name="Variable">Returns an environment variable, or null if it is not set.</param>
 public sealed record StageProcess(FileReader Files, Func<string, string?> Variable)
 {
     /// <summary>By default, files never change.</summary>
     internal Func<string, FileVersion> GetFileVersion { get; init; } = _ => default;
 
-    /// <summary>With <c>set_labels = "auto"</c>, the geoip stage sets no labels.</summary>
+    /// <summary>If true, <c>stage.geoip</c> sets no labels with <c>set_labels = "auto"</c>.</summary>
     internal bool OmitsGeoIpLabels { get; init; }
 }
 
-/// <summary>What stages are made with: slots for the names they mention, the label sets, metrics,
-/// randomness.</summary>
-/// <param name="time">For what is shown of metrics, and for the local time zone; stages take the time of their
-/// batch.</param>
-/// <param name="process">For the databases and templates of stages.</param>
+/// <summary>Compiles stages, and provides their dependencies: slots for the names that they mention, label sets,
+/// metrics and random numbers.</summary>
+/// <param name="time">The clock for exposing metrics, and for the local time zone. Stages use the time of their batch
+/// instead.</param>
+/// <param name="process">Gives stages access to files and the environment, for databases and templates.</param>
 public sealed class StageCompiler(
     string component, LabelSets labels, NodeEvents events, Random random, TimeProvider time, StageProcess process)
 {
-    /// <summary>Nested <c>stage.match</c> at the most: deeper than any human writes, shallow enough for the
-    /// stack.</summary>
+    /// <summary>The maximum nesting depth of <c>stage.match</c>. It is deeper than any real configuration, and safe for
+    /// the stack.</summary>
     public const int DepthMax = 32;
 
     private readonly List<StreamMetric> _streamMetrics = [];
@@ -62,7 +62,7 @@ public sealed class StageCompiler(
     /// <summary>Notes about the compiled stages, for the status.</summary>
     internal List<Fault> Notes { get; } = [];
 
-    /// <summary>For a fault that the lines of a batch show. Stages call it at most once for a batch.</summary>
+    /// <summary>Reports a fault that the lines of a batch reveal. A stage calls it at most once per batch.</summary>
     internal Action<Fault> ReportFault { get; init; } = _ => { };
 
     internal GeoIpDatabases Databases { get; init; } = new(process, inUse: null);
@@ -70,7 +70,8 @@ public sealed class StageCompiler(
     /// <summary>The time zone of the host.</summary>
     internal TimeZoneInfo LocalZone => time.LocalTimeZone;
 
-    /// <summary>What templates see around them, for a batch's time.</summary>
+    /// <summary>Creates the context for templates at a batch's time: the clock, time zone, environment and random
+    /// numbers.</summary>
     public TemplateSurroundings Surroundings(long now) =>
         new(now, time.LocalTimeZone, process.Variable, new TemplateChance(Random));
 
@@ -79,7 +80,7 @@ public sealed class StageCompiler(
     /// <summary>The counter of lines that a stage drops on purpose.</summary>
     public DropCounter Dropped(string reason) => new(Metrics.DroppedLines.With(component, reason), reason);
 
-    /// <summary>Tells the ledger what the stages dropped of a batch.</summary>
+    /// <summary>Records the lines that the stages dropped from a batch in the ledger.</summary>
     internal void NoteDropped(LogBatch batch, string reason, int lines) =>
         events.Ledger.Dropped(batch, component, "", reason, lines, bytes: 0);
 
@@ -87,20 +88,20 @@ public sealed class StageCompiler(
     public Metric DroppedByLabel(string label, string value) =>
         Metrics.DroppedLinesByLabel.With(component, label, value);
 
-    /// <summary>Removes that counter.</summary>
+    /// <summary>Removes a counter that <see cref="DroppedByLabel"/> has created.</summary>
     internal void ForgetDroppedByLabel(string label, string value) =>
         Metrics.DroppedLinesByLabel.Remove(component, label, value);
 
-    /// <summary>The counter of lines that a stage could not work on as asked; they went on unchanged.</summary>
+    /// <summary>The counter of lines that a stage failed to process, and that passed unchanged.</summary>
     public Metric Failed(string stage, string reason) => Metrics.StageFailures.With(component, stage, reason);
 
     /// <summary>The counter of texts that were cut, by field.</summary>
     public Metric Truncated(string field) => Metrics.TruncatedFields.With(component, field);
 
-    /// <summary>A metric family with the component's id as its only label.</summary>
+    /// <summary>Returns this component's series of a metric family whose only label is the component's id.</summary>
     public Metric Own(MetricFamily family) => family.With(component);
 
-    /// <exception cref="ComponentException">It cannot be read.</exception>
+    /// <exception cref="ComponentException">The file cannot be read.</exception>
     public byte[] ReadFile(string path) => ReadFile(process, path);
 
     /// <inheritdoc cref="ReadFile(string)"/>
@@ -118,7 +119,8 @@ public sealed class StageCompiler(
         }
     }
 
-    /// <summary>A metric with a series a stream. Stages of the component that ask for the same name share it.</summary>
+    /// <summary>Creates a metric with one series per stream. Stages of the component that ask for the same name and
+    /// buckets share it.</summary>
     /// <exception cref="ComponentException">The name is taken by another kind of metric.</exception>
     public StreamMetric StreamMetric(string name, string help, MetricKind kind, double[] bounds, TimeSpan maxIdle)
     {
@@ -143,7 +145,7 @@ public sealed class StageCompiler(
         return known;
     }
 
-    /// <summary>Takes the pipeline's metrics off what the node shows.</summary>
+    /// <summary>Removes the pipeline's metrics from the node's registry.</summary>
     public void RemoveMetrics()
     {
         foreach (var metric in _streamMetrics) events.Metrics.Remove(metric);

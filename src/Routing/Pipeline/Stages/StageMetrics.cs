@@ -2,11 +2,11 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>Counts what a stage drops on purpose.</summary>
-/// <param name="Reason">The word of the metric, and of the ledger.</param>
+/// <summary>Counts the lines that a stage drops deliberately.</summary>
+/// <param name="Reason">The reason, as it appears in the metric and in the ledger.</param>
 public sealed record DropCounter(Metric Metric, string Reason);
 
-/// <summary>What the stages of <c>loki.process</c> count.</summary>
+/// <summary>The metrics of the stages of <c>loki.process</c>.</summary>
 public sealed class StageMetrics(MetricRegistry metrics)
 {
     /// <summary>Lines dropped on purpose, by component and reason.</summary>
@@ -20,13 +20,13 @@ public sealed class StageMetrics(MetricRegistry metrics)
         "A count of all log lines dropped as a result of a pipeline stage, by label.",
         "component_id", "label_name", "label_value");
 
-    /// <summary>Lines that a stage could not work on as asked, by component, stage and reason; they went on.</summary>
+    /// <summary>Lines that a stage failed to process and passed on, by component, stage and reason.</summary>
     public MetricFamily StageFailures { get; } = metrics.Counter(
         "weir_process_stage_failures_total",
         "Log lines that a pipeline stage failed to process; they were forwarded without its changes.",
         "component_id", "stage", "reason");
 
-    /// <summary>Partial CRI lines sent on before their end came.</summary>
+    /// <summary>Partial CRI lines that were flushed before their last part arrived.</summary>
     public MetricFamily CriPartialLinesFlushed { get; } = metrics.Counter(
         "loki_process_cri_partial_lines_flushed_total",
         "A count of partial lines that were flushed prematurely because a limit on them was exceeded.", "component_id");

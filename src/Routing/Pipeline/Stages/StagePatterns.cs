@@ -6,7 +6,7 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <summary>Checks of the regular expressions in stages' arguments.</summary>
 internal static class StagePatterns
 {
-    /// <summary>Reports a pattern that does not compile; an empty one is none.</summary>
+    /// <summary>Reports a pattern that does not compile. An empty pattern is accepted.</summary>
     public static void Check(string argument, string pattern, OptionProblems problems)
     {
         if (!GoRegex.TryCompile(pattern, out _, out var error))

@@ -15,7 +15,7 @@ internal static class StageTemplates
             problems.Add(argument, error, "the syntax is that of Go's text/template: {{ .Value }}");
     }
 
-    /// <exception cref="ComponentException">Not a template.</exception>
+    /// <exception cref="ComponentException">The template is invalid.</exception>
     public static GoTemplate Compile(string stage, string template) =>
         GoTemplate.TryCompile(template, out var compiled, out var error)
             ? compiled
@@ -35,15 +35,16 @@ internal sealed class TemplateNames
     public bool TryFind(string name, out int slot) => _slots.TryGetValue(name, out slot);
 }
 
-/// <summary>The extracted values of one entry as a template sees them: texts all of them, and none where a value has no
-/// text.</summary>
+/// <summary>Exposes the extracted values of one entry to a template. All values are strings, and those without text are
+/// missing.</summary>
 /// <param name="seesLine">Whether <c>.Entry</c> is the line.</param>
 internal sealed class TemplateData(StageBatch batch, TemplateNames names, bool seesLine) : ITemplateData
 {
     private int _entry;
     private ExtractedValue _value;
 
-    /// <param name="value">What <c>.Value</c> is; without text, the extracted value of that name.</param>
+    /// <param name="value">The value of <c>.Value</c>. If it has no text, an extracted value with the name <c>Value</c>
+    /// is used.</param>
     public void Begin(int entry, ExtractedValue value)
     {
         _entry = entry;

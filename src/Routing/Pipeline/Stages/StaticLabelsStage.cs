@@ -25,7 +25,7 @@ public sealed record StaticLabelsOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>Gives each entry the label set that follows from the one it has.</summary>
+/// <summary>Replaces each entry's labels with the result of a function of those labels. Results are cached.</summary>
 internal sealed class SetTransitionStage(Func<LabelSet, LabelSet> change) : Stage
 {
     private readonly LabelSetAnswers<LabelSet> _changed = new(change);

@@ -7,14 +7,16 @@ namespace Weir.Routing.Pipeline.Stages;
 /// them. Loki keeps only one of several entries with the same timestamp and text.</summary>
 internal sealed class StreamClock
 {
-    /// <summary>Distinct times that are remembered, in 256 bytes.</summary>
+    /// <summary>The number of distinct times that are remembered, which takes 256 bytes.</summary>
     public const int TimesMax = 16;
 
-    // Nanoseconds after a forgotten time: above the numbers that it had at first, and within its millisecond.
+    // The range of offsets, in nanoseconds, for a time that may have been forgotten. They are above the offsets that
+    // the time got at first, and stay within its millisecond.
     private const int ResumeOffsetMin = 100_000;
     private const int ResumeOffsets = 800_000;
 
-    // A stack trace has fewer lines than the largest number, and arrives within less than the time.
+    // A stream counts as failing after 2000 failures in a row, or after 10 that span 10 s. A stack trace is shorter
+    // than the first limit, and arrives faster than the second.
     private const int FailuresSlowMin = 10, FailuresFastMin = 2000;
     private const long FailingTimeMin = 10 * UnixNanoseconds.PerSecond;
 
@@ -29,10 +31,10 @@ internal sealed class StreamClock
     private long _forgottenMin = long.MaxValue;
     private long _forgottenMax = long.MinValue;
 
-    /// <summary>An entry's time has been read before.</summary>
+    /// <summary>Whether the time of some entry has been parsed before.</summary>
     public bool IsSet => _added > 0;
 
-    /// <param name="isDistinct">False: the entry keeps its time.</param>
+    /// <param name="isDistinct">Whether a repeated time is made distinct. If false, the entry keeps its time.</param>
     public long Assign(long time, bool isDistinct)
     {
         _failures = 0;
@@ -43,7 +45,7 @@ internal sealed class StreamClock
             return AssignNext();
         }
 
-        // No time can have used more numbers than the stream has had entries, so that count is a free one.
+        // No time can have used more offsets than the stream has had entries, so that count is an unused offset.
         var offset = isDistinct && MayBeForgotten(time) ? ResumeOffsetMin + _entries % ResumeOffsets : 0;
         Add(time);
         _entries++;
@@ -59,7 +61,7 @@ internal sealed class StreamClock
         return _failures >= (now - _failingSince >= FailingTimeMin ? FailuresSlowMin : FailuresFastMin);
     }
 
-    /// <summary>A nanosecond after the previous entry.</summary>
+    /// <summary>Returns a timestamp one nanosecond after that of the previous entry.</summary>
     public long AssignNext()
     {
         _entries++;
@@ -72,7 +74,8 @@ internal sealed class StreamClock
         return _parsed[_current] == time ? _current : _parsed[..(int)Math.Min(_added, TimesMax)].IndexOf(time);
     }
 
-    /// <summary>Times that are finer than a millisecond hardly repeat, and an offset would reorder them.</summary>
+    /// <summary>Whether the time may have been seen and evicted. Times finer than a millisecond do not count, because
+    /// they hardly repeat, and an offset would reorder them.</summary>
     private bool MayBeForgotten(long time) =>
         time <= _forgottenMax && time >= _forgottenMin && time % UnixNanoseconds.PerMillisecond == 0;
 

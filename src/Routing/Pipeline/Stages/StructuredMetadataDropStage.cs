@@ -30,7 +30,7 @@ internal sealed class StructuredMetadataDropStage(byte[][] names) : Stage
         {
             ref var target = ref batch.Lines[entry];
             if (target.MetadataLength == 0 || !HasAny(batch.Lines.Metadata(target))) continue;
-            // What is left is never longer, so the arena does not move below.
+            // The remaining pairs are never longer than the original, so the arena does not move in the code below.
             var to = batch.Lines.Reserve(target.MetadataLength).Span;
             var pairs = new MetadataReader(batch.Lines.Metadata(target));
             var written = 0;

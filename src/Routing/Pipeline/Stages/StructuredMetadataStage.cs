@@ -49,10 +49,9 @@ public sealed record StructuredMetadataOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>
-/// Sets each name once: a later value replaces the one that an entry has, and a label an extracted value. Labels that
-/// are taken leave the label set. What has no text, or no valid UTF-8, is not taken.
-/// </summary>
+/// <summary>Moves extracted values and labels to structured metadata. A new value replaces the entry's existing pair of
+/// that name, and a label wins over an extracted value. Moved labels are removed from the label set. Values without
+/// text or with invalid UTF-8 are skipped.</summary>
 internal sealed class StructuredMetadataStage(
     (byte[] Name, int Slot)[] sources, GoRegex? regex, LabelSetAnswers<LabelMove> moves) : Stage
 {
@@ -71,7 +70,8 @@ internal sealed class StructuredMetadataStage(
 
     private void TakeMatching(StageBatch batch, int entry, MetadataAppender metadata)
     {
-        // Labels with which the entry came are extracted values until a stage extracts another one of that name.
+        // The labels that the entry arrived with count as extracted values, until a stage extracts another value of
+        // that name.
         foreach (var (name, value) in moves.Of(batch.OriginOf(entry)).Matching) metadata.Set(name, value);
         for (var slot = 0; slot < batch.Slots.Count; slot++)
         {
@@ -88,9 +88,9 @@ internal sealed class StructuredMetadataStage(
     }
 }
 
-/// <summary>An extracted value wins over a label; only a label that holds what was taken leaves the label set.
-/// </summary>
-/// <param name="moves">One a source.</param>
+/// <summary>Promtail's variant of the stage: an extracted value wins over a label, and the label is removed only if its
+/// value equals the value that was stored.</summary>
+/// <param name="moves">One cache for each source.</param>
 internal sealed class DifferingMetadataStage(
     (byte[] Name, int Slot)[] sources, LabelSetAnswers<LabelMove>[] moves) : Stage
 {
@@ -115,11 +115,11 @@ internal sealed class DifferingMetadataStage(
     }
 }
 
-/// <param name="Name">In the metadata.</param>
-/// <param name="Source">The extracted value or label.</param>
+/// <param name="Name">The name in the structured metadata.</param>
+/// <param name="Source">The name of the extracted value or label.</param>
 internal readonly record struct MetadataSource(string Name, string Source);
 
-/// <summary>Which labels of a set become metadata, and the set without them. Safe from any thread.</summary>
+/// <summary>Determines which labels of a set become structured metadata, and which remain. Thread-safe.</summary>
 internal sealed class LabelMoves(LabelSets sets, MetadataSource[] sources, GoRegex? regex)
 {
     public LabelMove Of(LabelSet from)
@@ -147,8 +147,9 @@ internal sealed class LabelMoves(LabelSets sets, MetadataSource[] sources, GoReg
     }
 }
 
-/// <param name="Left">The set without what is taken.</param>
-/// <param name="Taken">In UTF-8: what sources name, then what the pattern matches.</param>
-/// <param name="Matching">In UTF-8: all that the pattern matches.</param>
+/// <param name="Left">The label set without the moved labels.</param>
+/// <param name="Taken">The moved labels in UTF-8: first those that the sources name, then those that the regex
+/// matches.</param>
+/// <param name="Matching">All labels that the regex matches, in UTF-8.</param>
 internal sealed record LabelMove(
     LabelSet Left, (byte[] Name, byte[] Value)[] Taken, (byte[] Name, byte[] Value)[] Matching);

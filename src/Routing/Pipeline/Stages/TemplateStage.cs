@@ -33,7 +33,8 @@ public sealed record TemplateOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>An empty result takes the name out of the map. Where the template fails, nothing changes.</summary>
+/// <summary>Sets an extracted value from a template. An empty result removes the value. If the template fails, nothing
+/// changes.</summary>
 internal sealed class TemplateStage(
     GoTemplate template, int source, TemplateNames names, Func<long, TemplateSurroundings> surroundings, Metric failed)
     : Stage

@@ -42,7 +42,7 @@ public sealed record TenantOptions : IStageOptions, IValidated
     }
 }
 
-/// <summary>An absent or empty value sets no tenant.</summary>
+/// <summary>Sets the tenant from an extracted value. A missing or empty value leaves the tenant unchanged.</summary>
 internal sealed class TenantStage(int slot, LabelTransitions label) : Stage
 {
     public override void Apply(StageBatch batch)

@@ -10,20 +10,21 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <summary>What to do with an entry whose time cannot be read.</summary>
 public enum TimestampFailureAction
 {
-    /// <summary>It stands a nanosecond behind the last of its stream.</summary>
+    /// <summary>The entry gets a timestamp one nanosecond after the previous entry of its stream.</summary>
     Fudge,
 
-    /// <summary>It keeps the time at which it was read.</summary>
+    /// <summary>The entry keeps the time at which it was read.</summary>
     Skip,
 }
 
 /// <summary>What to do with an entry that has the same time as an earlier one in its stream.</summary>
 public enum TimestampDuplicateAction
 {
-    /// <summary>It stands a nanosecond behind it, so that a destination keeps both.</summary>
+    /// <summary>The entry gets a timestamp one nanosecond after the earlier entry, so that the destination keeps
+    /// both.</summary>
     Fudge,
 
-    /// <summary>It keeps that time.</summary>
+    /// <summary>The entry keeps the duplicate time.</summary>
     Keep,
 }
 
@@ -78,7 +79,8 @@ public sealed record TimestampOptions : IStageOptions, IValidated
         compiler.Failed("timestamp", "not_a_time"),
         age => compiler.ReportFault(ComponentFaults.TimestampFudged.Create(Source).With("age", age))));
 
-    /// <summary>Only warns, because Promtail and Alloy start with any format.</summary>
+    /// <summary>Warns about an invalid format. It is not an error, because Promtail and Alloy start with any
+    /// format.</summary>
     private static void CheckFormat(string argument, string format, OptionProblems problems)
     {
         if (ForeignTimeFormats.Translate(format) is { } layout)
@@ -95,20 +97,24 @@ public sealed record TimestampOptions : IStageOptions, IValidated
     }
 }
 
-/// <param name="IsRfc3339">The first layout is: it is tried by its own reader, which is several times as fast.</param>
-/// <param name="ReportStale">Gets the age of the time that a failing stream's lines were given.</param>
+/// <param name="IsRfc3339">Whether the first layout is RFC 3339. It is then tried with a dedicated parser, which is
+/// several times faster.</param>
+/// <param name="ReportStale">Reports a stream whose times keep failing to parse, with the age of the fudged time that
+/// its lines got.</param>
 internal sealed record TimestampPlan(
     int Slot, bool IsRfc3339, GoTimeLayout[] Layouts, bool FudgesFailures, bool FudgesDuplicates,
     Metric Absent, Metric Unreadable, Action<TimeSpan> ReportStale);
 
-/// <summary>Remembers the last times of each stream of its source, where the configuration needs it.</summary>
+/// <summary>Sets the timestamps of one source's entries. If times are fudged, it remembers the latest times of each
+/// stream.</summary>
 internal sealed class TimestampStage(TimestampPlan plan) : Stage
 {
-    /// <summary>Streams remembered; at one more all are forgotten, and their next entries
-    /// keep their own times.</summary>
+    /// <summary>The maximum number of remembered streams. One more clears them all, and their next entries keep their
+    /// own times.</summary>
     public const int StreamsMax = 10_000;
 
-    /// <summary>A line with an older time is missing from a search of the last minutes.</summary>
+    /// <summary>A fudged time older than this is reported as a fault, because such a line is missing from a search of
+    /// the last minutes.</summary>
     private const long FudgedAgeMax = 120 * UnixNanoseconds.PerSecond;
 
     private readonly LabelSetCache<StreamClock> _clocks = new(StreamsMax);

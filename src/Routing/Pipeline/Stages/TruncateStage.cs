@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary>What a rule of <c>stage.truncate</c> cuts.</summary>
+/// <summary>The part of an entry that a rule of <c>stage.truncate</c> applies to.</summary>
 public enum TruncateSource
 {
     Line,
@@ -34,7 +34,7 @@ public sealed record TruncateOptions : IStageOptions, IValidated
         new TruncationMarks(compiler.Slots.Add(TruncationMarks.Name)));
 }
 
-/// <summary><c>rule</c> sets what is cut, and where.</summary>
+/// <summary><c>rule</c> selects the texts to truncate, and sets their maximum size.</summary>
 public sealed record TruncateRule : IValidated
 {
     /// <summary>Maximum size after truncation, including the suffix.</summary>
@@ -89,7 +89,7 @@ public sealed record TruncateRule : IValidated
     }
 }
 
-/// <summary>Cuts a text to bytes, behind a whole character.</summary>
+/// <summary>Truncates a text to a number of bytes, without splitting a UTF-8 character.</summary>
 internal sealed class TextCut(int limit, byte[] suffix)
 {
     private const int ContinuationsMax = 3;
@@ -98,11 +98,12 @@ internal sealed class TextCut(int limit, byte[] suffix)
 
     public byte[] Suffix => suffix;
 
-    /// <summary>Also a text that would fit without the suffix is cut: room for it is always kept.</summary>
+    /// <summary>Whether a text must be truncated. Room for the suffix is always reserved, so this includes some texts
+    /// that are within the limit.</summary>
     public bool IsTooLong(int length) => length > _kept;
 
-    /// <summary>Bytes to keep of a text that is too long: the limit, or a little less so that no character is torn.
-    /// </summary>
+    /// <summary>Returns how many bytes of a text that is too long are kept: the limit less the suffix, or slightly
+    /// fewer to avoid splitting a character.</summary>
     public int LengthOf(ReadOnlySpan<byte> text)
     {
         for (var back = 0; back <= ContinuationsMax && back <= _kept; back++)
@@ -120,8 +121,8 @@ internal sealed class TextCut(int limit, byte[] suffix)
     }
 }
 
-/// <summary>Notes in the extracted value <c>truncated</c> which fields of an entry were cut: their names, sorted, with
-/// commas between, beside those that it names already.</summary>
+/// <summary>Records which fields of an entry were truncated in the extracted value <c>truncated</c>. That value is a
+/// sorted, comma-separated list, and keeps the names that it already has.</summary>
 internal sealed class TruncationMarks(int slot)
 {
     public const string Name = "truncated";
@@ -134,7 +135,7 @@ internal sealed class TruncationMarks(int slot)
             string.Join(',', Fields.Where((_, field) => (set >> field & 1) != 0)))),
     ];
 
-    /// <param name="field">As the rule names it.</param>
+    /// <param name="field">The name of the field, as in a rule's <c>source_type</c>.</param>
     public static int SetOf(string field) => 1 << Array.IndexOf(Fields, field);
 
     public void Mark(StageBatch batch, int entry, int set)
@@ -149,7 +150,7 @@ internal sealed class TruncationMarks(int slot)
         batch.Set(entry, slot, ExtractedValue.Text(batch.Lines.Append(Texts[set]), Texts[set].Length));
     }
 
-    /// <returns>False when the text names what no rule cuts.</returns>
+    /// <returns>False if the text is not a list that this stage writes, because it has other names.</returns>
     private static bool TryRead(ReadOnlySpan<byte> text, ref int set)
     {
         for (var known = 1; known < Texts.Length; known++)
@@ -175,7 +176,7 @@ internal sealed class TruncationMarks(int slot)
 /// <summary>One rule, compiled.</summary>
 internal abstract class Truncation(string field, Metric count)
 {
-    /// <summary>What it adds to an entry's marks.</summary>
+    /// <summary>The bit for this rule's field in <see cref="TruncationMarks"/>.</summary>
     public int Field { get; } = TruncationMarks.SetOf(field);
 
     public Metric Count => count;
@@ -233,8 +234,8 @@ internal sealed class LabelTruncation(LabelSetAnswers<LabelCut> cuts, Metric cou
     }
 }
 
-/// <summary>Which set becomes which when its labels are cut. Safe from any thread.</summary>
-/// <param name="names">None for all.</param>
+/// <summary>Computes the label set that results from truncating label values. Thread-safe.</summary>
+/// <param name="names">The labels to truncate. Empty for all labels.</param>
 internal sealed class LabelCuts(LabelSets sets, TextCut cut, IReadOnlyList<string> names)
 {
     public LabelCut Of(LabelSet from)
@@ -256,11 +257,11 @@ internal sealed class LabelCuts(LabelSets sets, TextCut cut, IReadOnlyList<strin
 
 internal sealed record LabelCut(LabelSet To, int Count);
 
-/// <param name="names">None for all.</param>
+/// <param name="names">The metadata names to truncate. Empty for all names.</param>
 internal sealed class MetadataTruncation(TextCut cut, byte[][] names, Metric count)
     : Truncation("structured_metadata", count)
 {
-    // The lengths of a value and of its pair.
+    // The most by which the length prefixes of a value and of its pair can grow.
     private const int VarintGrowthMax = 8;
 
     public override int Apply(StageBatch batch, int entry)
@@ -269,7 +270,8 @@ internal sealed class MetadataTruncation(TextCut cut, byte[][] names, Metric cou
         if (target.MetadataLength == 0) return 0;
         var total = CountTooLong(batch.Lines.Metadata(target));
         if (total == 0) return 0;
-        // A suffix can make a value longer, and so its length's varint. One cut value at a time is built behind all.
+        // A suffix can lengthen a value, and with it its length prefix. Each truncated value is built in a scratch area
+        // after the output.
         var most = target.MetadataLength + total * (cut.Suffix.Length + VarintGrowthMax);
         var to = batch.Lines.Reserve(most + target.MetadataLength + cut.Suffix.Length).Span;
         var scratch = to[most..];
@@ -312,9 +314,10 @@ internal sealed class MetadataTruncation(TextCut cut, byte[][] names, Metric cou
     }
 }
 
-/// <summary>Numbers, truths and nothing are not cut.</summary>
-/// <param name="slots">None for all names that the pipeline mentions, but for the marks.</param>
-/// <param name="marks">The slot of the marks.</param>
+/// <summary>Truncates extracted strings. Numbers, booleans and nil values are left unchanged.</summary>
+/// <param name="slots">The slots to truncate. Empty for all names that the pipeline mentions, except
+/// <c>truncated</c>.</param>
+/// <param name="marks">The slot of the extracted value <c>truncated</c>.</param>
 internal sealed class ValueTruncation(TextCut cut, int[] slots, int marks, Metric count)
     : Truncation("extracted", count)
 {

@@ -15,11 +15,9 @@ public sealed record WindowsEventOptions : EventMessageOptions
         compiler.Slots.Add(Source), DropInvalidLabels, OverwriteExisting, compiler.Failed("windowsevent", "no_text"));
 }
 
-/// <summary>
-/// Empty lines part sections. The first section is <c>Description</c>; in the others each <c>name: value</c> is a
-/// field, lines without a colon belong to the value before them, and a first line without a value is a title that
-/// stands before the names of its section.
-/// </summary>
+/// <summary>Parses the message of a Windows event, in which empty lines separate sections. The first section becomes
+/// <c>Description</c>. In the others, each <c>name: value</c> line is a field, and lines without a colon continue the
+/// previous value. A first line without a value is a title, which is prefixed to the names in its section.</summary>
 internal sealed class WindowsEventStage(int source, bool dropsInvalid, bool overwrites, Metric failed) : Stage
 {
     private static ReadOnlySpan<byte> Description => "Description"u8;
@@ -41,8 +39,8 @@ internal sealed class WindowsEventStage(int source, bool dropsInvalid, bool over
         if (textless > 0) failed.Add(textless);
     }
 
-    /// <summary>Walks a message. All places are offsets into the arena, which moves as
-    /// values are added to it.</summary>
+    /// <summary>Parses the sections of a message. It uses offsets instead of spans, because the arena moves as values
+    /// are added.</summary>
     private readonly ref struct Sections(StageBatch batch, EventFields fields)
     {
         private readonly EventFields _fields = fields;
@@ -95,7 +93,7 @@ internal sealed class WindowsEventStage(int source, bool dropsInvalid, bool over
             }
         }
 
-        /// <summary>Lines that are not empty and have no colon go on with the value.</summary>
+        /// <summary>Appends the following lines to the value, until an empty line or a line with a colon.</summary>
         private void TakeContinuation(ref int start, int stop)
         {
             var next = start;
@@ -118,8 +116,8 @@ internal sealed class WindowsEventStage(int source, bool dropsInvalid, bool over
             return true;
         }
 
-        /// <summary>Puts a name without its white space behind others.</summary>
-        /// <returns>The length of all; -1 when it is too long.</returns>
+        /// <summary>Appends a name part to the buffer, without its whitespace.</summary>
+        /// <returns>The new total length, or -1 if the name is too long.</returns>
         private int AppendName(Span<byte> name, int length, int start, int stop, ReadOnlySpan<byte> separator)
         {
             if (length < 0) return -1;

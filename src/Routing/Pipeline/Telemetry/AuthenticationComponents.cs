@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Telemetry;
 
-/// <summary>Arguments that make a handler.</summary>
+/// <summary>The arguments of an <c>otelcol.auth</c> component, from which its handler is created.</summary>
 public interface IAuthenticationOptions
 {
     IAuthenticationHandler ToHandler();
@@ -27,7 +27,7 @@ public sealed class AuthenticationComponent<TOptions>(IComponentHost host) : Com
 [Component("otelcol.auth.basic", Exports = typeof(AuthenticationExports))]
 public sealed record BasicHandlerOptions : IAuthenticationOptions, IValidated
 {
-    /// <summary>For clients and listeners. Alloy advises <c>client_auth</c> instead.</summary>
+    /// <summary>User name for clients and listeners. Alloy recommends <c>client_auth</c> instead.</summary>
     [Argument("username")]
     public string Username { get; init; } = "";
 
@@ -171,7 +171,7 @@ public sealed record HeadersHandlerOptions : IAuthenticationOptions, IValidated
     }
 }
 
-/// <summary>What is done with a header of a request.</summary>
+/// <summary>The action to apply to a request header.</summary>
 [AnyCase]
 public enum HeaderAction
 {
@@ -210,7 +210,8 @@ public sealed record HeaderHandlerOptions : IValidated
     [Argument("action")]
     public HeaderAction Action { get; init; }
 
-    /// <summary>Null where the value is fixed, or the header is deleted.</summary>
+    /// <summary>The value of the received request that this header forwards. Null if the value is fixed, or the header
+    /// is deleted.</summary>
     internal PassedValue? Passed => Action == HeaderAction.Delete || FromContext.Length + FromAttribute.Length == 0
         ? null : new PassedValue(FromContext.ToLowerInvariant());
 

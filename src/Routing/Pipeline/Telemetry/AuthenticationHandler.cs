@@ -4,18 +4,18 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Telemetry;
 
-/// <summary>What <c>auth</c> of a client or listener of OpenTelemetry takes.</summary>
+/// <summary>The type of the <c>auth</c> argument of an OpenTelemetry client or listener.</summary>
 [TypeName("otelcol.Handler")]
 public interface IAuthenticationHandler
 {
-    /// <summary>How a client says who it is; null: only a listener can use this.</summary>
+    /// <summary>The credentials that a client sends. Null if only listeners can use this handler.</summary>
     ClientAuthentication? Client { get; }
 
-    /// <summary>What a listener asks for; null: only a client can use this.</summary>
+    /// <summary>The credentials that a listener requires. Null if only clients can use this handler.</summary>
     ServerAuthentication? Server { get; }
 }
 
-/// <summary>How a client says who it is: one way, or headers.</summary>
+/// <summary>The credentials that a client sends: one authentication method, or a set of headers.</summary>
 public sealed record ClientAuthentication
 {
     public BasicAuthOptions? Basic { get; init; }
@@ -36,7 +36,7 @@ public sealed record ClientAuthentication
             http.HttpHeaders.Where(header => !Headers.ContainsKey(header.Key)).Concat(Headers)),
     };
 
-    /// <summary>Of <c>otelcol.auth.headers</c>: what they make depends on the headers of the client.</summary>
+    /// <summary>The actions of <c>otelcol.auth.headers</c>. Their result depends on the client's own headers.</summary>
     internal IReadOnlyList<HeaderHandlerOptions> Actions { get; init; } = [];
 
     /// <param name="own">The headers of the client.</param>
@@ -47,7 +47,7 @@ public sealed record ClientAuthentication
     internal IReadOnlyDictionary<string, string> LeftOf(IReadOnlyDictionary<string, string> own) =>
         Apply(Actions, own).Left;
 
-    /// <summary>The headers that get the value which is passed on.</summary>
+    /// <summary>The names of the headers that get the value which is forwarded from the received request.</summary>
     internal IReadOnlyList<string> PassedTo(IReadOnlyDictionary<string, string> own) => [.. Apply(Actions, own).Passed];
 
     internal static HeaderPlan Apply(
@@ -78,13 +78,13 @@ public sealed record ClientAuthentication
 }
 
 /// <summary>The headers of a client after the actions of <c>otelcol.auth.headers</c>.</summary>
-/// <param name="Left">Its own that stay.</param>
-/// <param name="Set">Those with a value of the handler.</param>
-/// <param name="Passed">Those with a value of the received request.</param>
+/// <param name="Left">The client's own headers that are kept.</param>
+/// <param name="Set">The headers that get a fixed value from the handler.</param>
+/// <param name="Passed">The headers that get a value from the received request.</param>
 internal sealed record HeaderPlan(
     Dictionary<string, string> Left, Dictionary<string, IReadOnlyList<Secret>> Set, HashSet<string> Passed);
 
-/// <summary>What a listener asks for: the password of a user, or a token.</summary>
+/// <summary>The credentials that a listener requires: a user with a password, or a token.</summary>
 public sealed record ServerAuthentication(string Username, Secret Password, Secret Token)
 {
     /// <summary>The header that carries the token.</summary>
@@ -94,7 +94,7 @@ public sealed record ServerAuthentication(string Username, Secret Password, Secr
     public string Scheme { get; init; } = "Bearer";
 }
 
-/// <summary>What a component of <c>otelcol.auth</c> exports.</summary>
+/// <summary>Exports of an <c>otelcol.auth</c> component.</summary>
 public sealed record AuthenticationExports
 {
     /// <summary>The value for the <c>auth</c> argument of another component.</summary>

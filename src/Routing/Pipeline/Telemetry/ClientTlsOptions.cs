@@ -23,7 +23,7 @@ public sealed record ClientTlsOptions : IValidated
     [Argument("cert_pem")]
     public string CertificatePem { get; init; } = "";
 
-    /// <summary>File with its key.</summary>
+    /// <summary>File with the key of the client certificate.</summary>
     [Argument("key_file")]
     public string KeyFile { get; init; } = "";
 

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Telemetry;
 
-/// <summary>What <c>storage</c> of a receiver or a queue takes. It has no members: the spool keeps every queue and
-/// every position, whether a storage is named or not.</summary>
+/// <summary>The type of the <c>storage</c> argument of a receiver or a queue. It has no members, because the spool
+/// stores every queue and every position whether or not a storage is configured.</summary>
 [TypeName("otelcol.Storage")]
 public interface IStorageHandler;

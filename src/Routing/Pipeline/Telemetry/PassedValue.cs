@@ -2,21 +2,23 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Pipeline.Telemetry;
 
-/// <summary>The value of a request that an exporter passes on. It is stored as the tenant of the request.</summary>
-/// <param name="Header">That has it, in lower case; "": it is the name of the user who sent the request.</param>
+/// <summary>Selects the value of a received request that an exporter forwards. That value is stored as the tenant of
+/// the request.</summary>
+/// <param name="Header">The header with the value, in lower case. If it is empty, the value is the name of the user who
+/// sent the request.</param>
 internal sealed record PassedValue(string Header)
 {
-    /// <summary>Values that an exporter has lanes for at a time.</summary>
+    /// <summary>The maximum number of distinct values that an exporter has lanes for at a time.</summary>
     public const int ValuesMax = 1000;
 
-    /// <summary>Characters of one: the longest tenant of Loki, Mimir and Tempo.</summary>
+    /// <summary>The maximum length of a value, which is that of a tenant in Loki, Mimir and Tempo.</summary>
     public const int LengthMax = 150;
 
-    /// <summary>Whether a header and the name of a lane can carry it.</summary>
+    /// <summary>Whether the value can be used in a header and in the name of a lane.</summary>
     public static bool IsValid(string value) =>
         value.Length <= LengthMax && !value.AsSpan().ContainsAnyExceptInRange(' ', '~');
 
-    /// <returns>"" where the request has none.</returns>
+    /// <returns>The value, or "" if the request does not have it.</returns>
     public string Of(RequestMetadata? request) => request is null ? ""
         : Header.Length == 0 ? request.Username : request.Headers.GetValueOrDefault(Header, "");
 

@@ -39,7 +39,7 @@ public sealed record DebugMetricsOptions
     public string Level { get; init; } = "";
 }
 
-/// <summary>What a component that takes telemetry exports.</summary>
+/// <summary>Exports of a component that receives telemetry.</summary>
 public sealed record TelemetryExports
 {
     /// <summary>Receiver for telemetry.</summary>
@@ -47,7 +47,8 @@ public sealed record TelemetryExports
     public required ITelemetryReceiver Input { get; init; }
 }
 
-/// <summary>An inlet to all that an <c>output</c> names, as it stands at each batch.</summary>
+/// <summary>Sends each batch to the receivers that an <c>output</c> block lists for its signal. The block is read again
+/// for each batch.</summary>
 public sealed class TelemetryFanOut(Func<TelemetryOutputOptions> output) : IInlet<TelemetryBatch>
 {
     private readonly FanOut<TelemetryBatch>[] _signals =

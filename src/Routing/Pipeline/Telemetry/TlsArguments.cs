@@ -3,13 +3,15 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Routing.Pipeline.Telemetry;
 
-/// <summary>What the blocks <c>tls</c> of clients and listeners of OpenTelemetry have in common.</summary>
+/// <summary>Parses and checks the arguments that the <c>tls</c> blocks of OpenTelemetry clients and listeners
+/// share.</summary>
 public static class TlsArguments
 {
     private const string VersionHint = "use \"1.2\" or \"1.3\"";
     private const string OpenSslHint = "set them in the OpenSSL configuration of the system, or in OPENSSL_CONF";
 
-    /// <summary>What <see cref="WarnOfVersions"/> warns of counts as not given.</summary>
+    /// <summary>Parses the minimum and maximum TLS versions. A value that <see cref="WarnOfVersions"/> warns about
+    /// counts as not set.</summary>
     public static (TlsVersion Min, TlsVersion Max) ParseVersions(string least, string most)
     {
         _ = TryParseVersion(least, out var min);
