@@ -58,11 +58,13 @@ internal sealed class DestinationsFeature : Feature
         return new SymbolPushClient(new LokiPushClient(server with
         {
             ContentType = $"{server.ContentType};proto={endpoint.ProtobufMessage}",
-            ReceiptHeader = "X-Prometheus-Remote-Write-Samples-Written", // one that knows 1.0 only reads an empty push
+            // A receiver that only supports remote write 1.0 would accept the body as an empty push.
+            ReceiptHeader = "X-Prometheus-Remote-Write-Samples-Written",
         }, endpoint.Client, time));
     }
 
-    /// <param name="access">Of this process's admin endpoint; null if it has none.</param>
+    /// <param name="access">The listeners and token of this process's admin endpoint; null if it has no admin
+    /// endpoint.</param>
     public static LokiQueryClient OpenQuery(
         EndpointOptions endpoint, LookupAddress address, TimeProvider time, AdminAccess? access = null)
     {

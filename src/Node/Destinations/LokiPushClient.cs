@@ -8,7 +8,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Destinations;
 
 /// <summary>Pushes to an endpoint over HTTP: to Loki, or by remote write.</summary>
-/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+/// <exception cref="ComponentException">Thrown by the constructor if a certificate cannot be read.</exception>
 public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions http, TimeProvider time) : IPushClient
 {
     private const string HistogramsHeader = "X-Prometheus-Remote-Write-Histograms-Written";

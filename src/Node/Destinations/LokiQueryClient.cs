@@ -9,7 +9,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Destinations;
 
 /// <summary>Queries a Loki endpoint over HTTP.</summary>
-/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+/// <exception cref="ComponentException">Thrown by the constructor if a certificate cannot be read.</exception>
 public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions http, TimeProvider time) : ILogQuery
 {
     private const int ReadBytes = 64 * 1024;

@@ -9,10 +9,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Destinations;
 
-/// <summary>A path of a Loki server, and what all requests to it have in common.</summary>
+/// <summary>An HTTP client for one URL of a Loki or remote write server. It applies the headers, tenant and timeout
+/// that all requests to that URL share.</summary>
 internal sealed class LokiServer : IDisposable
 {
-    /// <summary>Why a request was not sent whose tenant <see cref="IsTenant"/> refuses.</summary>
+    /// <summary>The error for a request that was not sent because <see cref="IsTenant"/> rejected its tenant.</summary>
     public const string NoTenant = TenantIds.NotSendable;
 
     private const string TenantHeader = "X-Scope-OrgID";
@@ -34,18 +35,18 @@ internal sealed class LokiServer : IDisposable
         Url = UserInfo.Without(options.Url);
     }
 
-    /// <summary>Without credentials.</summary>
+    /// <summary>The request URL, without a user name or password.</summary>
     public Uri Url { get; }
 
-    /// <summary>What has happened when <see cref="StartTimeout"/> has come to its end.</summary>
+    /// <summary>The error message for a request whose timeout from <see cref="StartTimeout"/> has expired.</summary>
     public string TimedOut => $"no answer within {_options.Timeout.TotalSeconds} s";
 
     public static bool IsTenant(string tenant) => TenantChoice.IsSendable(tenant);
 
-    /// <summary>Begins now; the caller's.</summary>
+    /// <summary>Starts the timeout of one request. The caller disposes of the result.</summary>
     public CancellationTokenSource StartTimeout() => new(_options.Timeout, _time);
 
-    /// <param name="url">Of this server.</param>
+    /// <param name="url">A URL of this server.</param>
     public HttpRequestMessage Request(HttpMethod method, Uri url, string tenant)
     {
         var request = new HttpRequestMessage(method, url)
@@ -68,7 +69,8 @@ internal sealed class LokiServer : IDisposable
     public static string Cut(string detail) =>
         detail.Length <= PushAnswer.DetailMax ? detail : detail[..PushAnswer.DetailMax];
 
-    /// <summary>The answer's beginning. The status is what counts: an answer that breaks off is an answer.</summary>
+    /// <summary>Reads up to <paramref name="bytesMax"/> bytes of the response body as text. If the body is cut off,
+    /// returns the part that arrived, because the status code decides the outcome.</summary>
     public static async Task<string> ReadTextAsync(
         HttpResponseMessage response, CancellationToken cancel, int bytesMax = PushAnswer.DetailMax)
     {
@@ -85,11 +87,11 @@ internal sealed class LokiServer : IDisposable
         }
         catch (IOException)
         {
-            // What came so far is kept.
+            // Keep the bytes that have arrived so far.
         }
         catch (OperationCanceledException)
         {
-            // Likewise.
+            // After a timeout too, keep the bytes that have arrived so far.
         }
 
         return Encoding.UTF8.GetString(bytes.WrittenSpan[..Math.Min(bytes.WrittenCount, bytesMax)]);

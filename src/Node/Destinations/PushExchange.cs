@@ -11,23 +11,25 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Destinations;
 
-/// <summary>Posts bodies to one address and tells how far each got, whatever protocol they are of.</summary>
-/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+/// <summary>Posts request bodies of any protocol to one URL. For each request, it reports whether the request was not
+/// sent, was answered, or has an unknown outcome.</summary>
+/// <exception cref="ComponentException">Thrown by the constructor if a certificate cannot be read.</exception>
 internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions http, TimeProvider time) : IDisposable
 {
-    /// <summary>Read of an answer at the most.</summary>
+    /// <summary>The default limit on the bytes that are read from a response body.</summary>
     public const int AnswerBytesMax = 64 * 1024;
 
     private readonly LokiServer _server = new(options, http, time);
     private readonly ProxyOptions _proxy = http.Proxy;
 
-    /// <summary>HTTP/2 from the first byte, without TLS too, as gRPC asks.</summary>
+    /// <summary>Whether requests must use HTTP/2, even without TLS. gRPC requires this.</summary>
     public bool IsHttp2Only { get; init; }
 
-    /// <param name="read">Makes an answer of a response.</param>
-    /// <param name="rented">Memory of the shared pool that the body is in: it is given back. Null: it is the
-    /// caller's.</param>
-    /// <param name="attempts">Earlier ones with this body. Mimir chooses its <c>Retry-After</c> by them.</param>
+    /// <param name="read">Converts the HTTP response into a <see cref="PushAnswer"/>.</param>
+    /// <param name="rented">The array from the shared pool that holds the body, which this method returns to the pool.
+    /// Null if the caller owns the body's memory.</param>
+    /// <param name="attempts">The number of earlier attempts to send this body. Mimir uses it to choose its
+    /// <c>Retry-After</c>.</param>
     /// <inheritdoc cref="IPushClient.PushAsync"/>
     public async ValueTask<PushAnswer> SendAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant,
@@ -81,7 +83,8 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         catch (OperationCanceledException late)
         {
             cancel.ThrowIfCancellationRequested();
-            // The request may have got another connection than the one that was being opened for it.
+            // Check the body first: the request may have used another connection than the one that was still being
+            // opened for it.
             if (content.HasBegun) return Failed(content, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
             var proxy = FailureText.Find<UnconnectedException>(late)?.Proxy;
             return Failed(content, AddIgnoredProxy(FailureText.AddStep(_server.TimedOut, late))) with
@@ -94,16 +97,18 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
 
     public void Dispose() => _server.Dispose();
 
-    /// <summary>What the endpoint asks to wait; zero where it does not.</summary>
+    /// <summary>The delay in the response's <c>Retry-After</c> header; zero if there is none.</summary>
     public static TimeSpan RetryAfter(HttpResponseMessage response)
     {
         if (response.Headers.RetryAfter is not { } header) return default;
-        // A date is meant by the clock of who answers: by ours, which may be an hour behind, it could be an hour away.
+        // A date is compared with the server's own Date header, because the local clock may be wrong by an hour or
+        // more.
         var wait = header.Delta ?? header.Date - response.Headers.Date ?? default;
         return wait > TimeSpan.Zero ? wait : default;
     }
 
-    /// <summary>The answer's beginning. The status is what counts: an answer that breaks off is an answer.</summary>
+    /// <summary>Reads the start of the response body, until it has at least <paramref name="bytesMax"/> bytes. If the
+    /// body is cut off, returns the part that arrived, because the status code decides the outcome.</summary>
     public static async Task<byte[]> ReadBytesAsync(
         HttpResponseMessage response, CancellationToken cancel, int bytesMax = AnswerBytesMax)
     {
@@ -120,7 +125,7 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         }
         catch (IOException)
         {
-            // What came so far is kept.
+            // Keep the bytes that have arrived so far.
         }
 
         return bytes.WrittenSpan.ToArray();

@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Destinations;
 
-/// <summary>The known series of one component, in the spool's directory.</summary>
+/// <summary>The file in the storage folder in which one component saves its known series.</summary>
 /// <seealso href="docs/formats/known-series.md"/>
 internal sealed class SeriesFile(string storage, string component) : ISeriesFile
 {

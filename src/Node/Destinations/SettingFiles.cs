@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Destinations;
 
 /// <summary>Reads settings from the local file system, and watches them with inotify.</summary>
-/// <param name="watches">Null: files are only read.</param>
+/// <param name="watches">Null if files are only read, and not watched for changes.</param>
 internal sealed class SettingFiles(FileWatches? watches) : ISettingFiles
 {
     public async ValueTask<(string? Text, string Problem)> ReadAsync(string path, CancellationToken cancel)

@@ -8,12 +8,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Destinations;
 
-/// <summary>Pushes by remote write 2.0. What waits is encoded for 1.0, whose requests join: each push is decompressed,
-/// written anew and compressed again.</summary>
+/// <summary>Pushes by remote write 2.0. The spool stores data in the 1.0 format, whose requests can be concatenated, so
+/// each push is decompressed, converted to 2.0 and compressed again.</summary>
 /// <seealso href="docs/decisions/0024-samples.md"/>
 public sealed class SymbolPushClient(IPushClient next) : IPushClient
 {
-    private readonly ConcurrentBag<Encoder> _idle = []; // as many as lanes push at once
+    private readonly ConcurrentBag<Encoder> _idle = []; // grows to the number of concurrent pushes
 
     public ValueTask<PushAnswer> PushAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
@@ -49,7 +49,7 @@ public sealed class SymbolPushClient(IPushClient next) : IPushClient
         private readonly FieldBuffer _request = new();
         private byte[] _block = [];
 
-        /// <returns>Valid until the next call.</returns>
+        /// <returns>The compressed 2.0 request. The memory is valid until the next call.</returns>
         public ReadOnlyMemory<byte> Encode(IReadOnlyList<ReadOnlyMemory<byte>> body, out string fault)
         {
             var joined = new ArrayBufferWriter<byte>(body.Sum(piece => piece.Length));

@@ -5,19 +5,19 @@ namespace Weir.Node.Spool;
 /// <summary>The state of an endpoint's copy of a fragment. Spools store the numbers.</summary>
 internal enum CopyState
 {
-    /// <summary>The table has no row.</summary>
+    /// <summary>The table has no row for this fragment and endpoint.</summary>
     None = 0,
 
-    /// <summary>The endpoint has the fragment, and others still wait for it.</summary>
+    /// <summary>The endpoint has accepted the fragment, and other endpoints still need it.</summary>
     Acknowledged = 1,
 
     /// <summary>See <see cref="Fragment.UnlistedAt"/>.</summary>
     Unlisted = 2,
 }
 
-/// <summary>Records what a backlog needs to change its endpoint without gaps or duplicates. Rows are deleted with
-/// their fragment.</summary>
-/// <remarks>The table is no part of the layout, so a release without it can still open the spool.</remarks>
+/// <summary>Records which endpoints have accepted a fragment or do not list its tenant, so that a backlog can move to
+/// another endpoint without gaps or duplicates. Rows are deleted with their fragment.</summary>
+/// <remarks>The table is not part of the versioned schema, so an older release can still open the spool.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class CopyTable
 {

@@ -11,9 +11,10 @@ internal sealed class DatabaseLayout(string of, params string[] steps)
     public int Version { get; } = steps.Length + 1;
 
     /// <summary>Upgrades an older database to this build's version, or changes nothing.</summary>
-    /// <param name="version">Of the database, at least 1.</param>
-    /// <exception cref="SpoolException">A newer build made it.</exception>
-    /// <exception cref="DatabaseException">It is damaged, or the disk failed; nothing changed.</exception>
+    /// <param name="version">The database's current version, at least 1.</param>
+    /// <exception cref="SpoolException">A newer version of Weir created the database.</exception>
+    /// <exception cref="DatabaseException">The database is damaged, or the disk failed. Nothing was
+    /// changed.</exception>
     public void Upgrade(SqliteDatabase database, long version)
     {
         if (version > Version) throw Newer(of, version, Version);
@@ -31,7 +32,7 @@ internal sealed class DatabaseLayout(string of, params string[] steps)
         }
     }
 
-    /// <summary>The message for a file that this build does not know.</summary>
+    /// <summary>Creates the exception for a file whose layout is newer than this build supports.</summary>
     public static SpoolException Newer(string of, long version, int known) => new(
         $"{of} has layout {version} from a newer version of Weir; this version supports layouts up to {known} and has "
         + "not modified it: run the newer version, or let it deliver the backlog and use a separate folder for this "

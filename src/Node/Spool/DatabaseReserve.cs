@@ -12,22 +12,23 @@ namespace Weir.Node.Spool;
 /// <seealso href="docs/decisions/0021-full-disk.md"/>
 internal sealed class DatabaseReserve : IDisposable
 {
-    /// <summary>Size of the reserve in each of the two files. The log is copied into the database at 4 MiB, and all of
-    /// that may be new pages.</summary>
+    /// <summary>Size of the reserve in each of the two files. The write-ahead log is checkpointed at 4 MiB, and all of
+    /// it may be new pages of the database.</summary>
     public const long FileBytes = 5L << 20;
 
-    /// <summary>Each reserve takes at most this share of the free disk space. The rest is for data.</summary>
+    /// <summary>Each reserve uses at most one eighth of the free disk space. The rest is for data.</summary>
     private const int FreeShare = 8;
 
-    /// <summary>More than the reserve and one step of shrinking, so that the database ends within the last chunk.
-    /// </summary>
+    /// <summary>The minimum chunk size. It exceeds the reserve plus one step of shrinking, so that the database ends
+    /// within the file's last chunk.</summary>
     private const long ChunkBytesMin = FileBytes * 3 / 2;
 
     private const int LogHeaderBytes = 32;
     private const long PagesMax = 0xfffffffe; // SQLite's own limit
     private const int LogPagesMin = 16;
 
-    /// <summary>Pages in the log at which it is copied into the database: 4 MiB, some hundreds of commits.</summary>
+    /// <summary>The number of pages in the log that triggers a checkpoint: 4 MiB, or some hundreds of
+    /// commits.</summary>
     private const int LogPagesMax = 1000;
 
     private readonly SqliteDatabase _sqlite;
@@ -47,8 +48,8 @@ internal sealed class DatabaseReserve : IDisposable
     private long _openedLength;
 
     /// <summary>Opens both files and reserves as much space as the disk has.</summary>
-    /// <param name="sqlite">The database, which has a log. Its files must not be closed before it: that would
-    /// release SQLite's locks.</param>
+    /// <param name="sqlite">The database, which must have a write-ahead log. Dispose of the reserve after it, because
+    /// closing the reserve's file handles would release SQLite's locks.</param>
     /// <exception cref="IOException">The disk failed.</exception>
     public DatabaseReserve(SqliteDatabase sqlite, string path)
     {
@@ -67,18 +68,19 @@ internal sealed class DatabaseReserve : IDisposable
             throw;
         }
 
-        // What the previous process reserved.
+        // Start from the space that the previous process reserved.
         _openedLength = RandomAccess.GetLength(_database);
         _databaseTo = Math.Min(LinuxFile.AllocatedBytes(_database), _openedLength);
         _logTo = LinuxFile.AllocatedBytes(_log);
         Keep();
     }
 
-    /// <summary>Space in the files beyond what the database needs, without its log.</summary>
+    /// <summary>The reserved bytes: the unused space of the database file, plus the space allocated for the
+    /// log.</summary>
     public long Bytes => Math.Max(0, Volatile.Read(ref _databaseTo) - Volatile.Read(ref _needed)) + _logTo;
 
-    /// <summary>Reserves what is missing, as far as the disk has space. It costs almost nothing when
-    /// nothing is missing.</summary>
+    /// <summary>Tops up the reserve, as far as the disk has space. The call is very cheap if the reserve is
+    /// complete.</summary>
     /// <remarks>When there is too little space, the database may not grow beyond the reserve: the log must always fit
     /// into the database, or it could never start again from its beginning. The log is then copied sooner.</remarks>
     public void Keep()
@@ -119,8 +121,8 @@ internal sealed class DatabaseReserve : IDisposable
         return (int)((pages * pageBytes + chunks - 1) / chunks);
     }
 
-    /// <summary>Marks the log as empty. The database is closed and contains all of it: a copy of the database that
-    /// replaces it must not get the old log.</summary>
+    /// <summary>Marks the write-ahead log as empty. Call it when the database is closed and fully checkpointed, so that
+    /// the old log is not applied to a copy that later replaces the database.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public void EmptyLog()
     {
@@ -144,7 +146,8 @@ internal sealed class DatabaseReserve : IDisposable
         return pages * _pageBytes;
     }
 
-    /// <summary>Without this, SQLite cuts the file to the size that it needs each time it has copied the log.</summary>
+    /// <summary>Sets SQLite's chunk size so that the file keeps its length. Otherwise each checkpoint would truncate
+    /// the file and release the reserve.</summary>
     private void KeepLength()
     {
         _sqlite.SetChunkSize(ChooseChunkSize(Math.Max(_databaseTo, _openedLength), _pageBytes));

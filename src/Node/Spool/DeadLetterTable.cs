@@ -42,11 +42,11 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
         database.Number("SELECT count(*) FROM dead_letters"),
         database.Number($"SELECT sum(length(body) + {RowBytes}) FROM dead_letters"));
 
-    /// <summary>The query of <see cref="Read"/>: ids after ?1, at most ?2.</summary>
+    /// <summary>Prepares a query for <see cref="Read"/> that selects up to ?2 dead letters with ids above ?1.</summary>
     public static SqliteStatement PrepareList(SqliteDatabase database) =>
         database.Prepare($"SELECT {Columns} FROM dead_letters WHERE id > ?1 ORDER BY id LIMIT ?2");
 
-    /// <summary>The query of <see cref="Read"/>: the id ?1.</summary>
+    /// <summary>Prepares a query for <see cref="Read"/> that selects the dead letter with the id ?1.</summary>
     public static SqliteStatement PrepareFind(SqliteDatabase database) =>
         database.Prepare($"SELECT {Columns} FROM dead_letters WHERE id = ?1");
 
@@ -72,10 +72,10 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
         change.LetterBytes += letter.Body.Length + RowBytes;
     }
 
-    /// <summary>Removes a letter. Does nothing when it is gone already.</summary>
-    /// <param name="isResent">It becomes a fragment again. Otherwise the ledger counts its
-    /// entries as discarded.</param>
-    /// <returns>Its entries.</returns>
+    /// <summary>Removes a dead letter. Does nothing if it has already been removed.</summary>
+    /// <param name="isResent">True if the letter becomes a fragment again. Otherwise the ledger counts its entries as
+    /// discarded.</param>
+    /// <returns>The number of entries in the removed letter; 0 if it did not exist.</returns>
     public long Remove(long id, bool isResent, SpoolChange change)
     {
         _find.Bind(1, id);

@@ -4,21 +4,22 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <param name="Since">As <see cref="StreamCounts.EdgesSince"/>.</param>
+/// <param name="Since">See <see cref="StreamCounts.EdgesSince"/>.</param>
 internal sealed record EdgeSnapshot(Dictionary<StreamHour, StreamEdge> Edges, long Since);
 
-/// <summary>The edges of the streams and hours that have grown lately. They are only in memory, so they cost no
-/// write. Guarded by the spool's lock.</summary>
+/// <summary>Keeps a <see cref="StreamEdge"/> for each stream and hour that has recently received entries. The edges are
+/// only in memory, so they cost no disk write. Guarded by the spool's lock.</summary>
 internal sealed class EdgeTable
 {
-    /// <summary>Every stream has two at the turn of an hour. About 1 MB.</summary>
+    /// <summary>Two per stream, because a stream has an edge in both hours when the hour changes. Uses about 1
+    /// MB.</summary>
     private const int EdgesMax = 2 * StreamTable.StreamsMax;
 
     /// <summary>An edge is dropped between one and two such periods after its last entry.</summary>
     private const long IdleNanoseconds = 300 * UnixNanoseconds.PerSecond;
 
     private readonly Dictionary<StreamHour, (StreamEdge Edge, long AddedAt)> _edges = [];
-    private readonly List<(StreamHour At, StreamEdge Edge)> _current = []; // of the transaction
+    private readonly List<(StreamHour At, StreamEdge Edge)> _current = []; // added by the current transaction
     private long? _since;
     private long _now;
     private long _sweptAt;
@@ -56,10 +57,11 @@ internal sealed class EdgeTable
         _sweptAt = _now;
     }
 
-    /// <summary>The transaction failed.</summary>
+    /// <summary>Drops the edges of the current transaction, after it has failed.</summary>
     public void Forget() => _current.Clear();
 
-    /// <summary>Counts were removed, so the edges may describe entries that no longer count.</summary>
+    /// <summary>Drops all edges. Call it after counts were removed, because the edges may then describe entries that no
+    /// longer count.</summary>
     public void Clear()
     {
         _edges.Clear();

@@ -1,6 +1,6 @@
 namespace Weir.Node.Spool;
 
-/// <summary>The id of a fragment says where it is: the high 32 bits are the segment's number, the low 32 bits
+/// <summary>Encodes a fragment's location in its id: the high 32 bits are the segment's number, and the low 32 bits are
 /// the record's offset.</summary>
 /// <remarks>Ids grow in the order of commits, and the index does not have to store the place.</remarks>
 internal static class FragmentId

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <param name="Owed">Number of lanes that need it.</param>
+/// <param name="Owed">The number of lanes that still need the fragment.</param>
 internal readonly record struct FragmentRow(
     long Id, Route Route, int Length, long Entries, long Owed, long Account, long LineBytes, long StoredAtMs);
 
@@ -49,7 +49,8 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
 
     public void Acknowledge(Acknowledgement done, SpoolChange change)
     {
-        if (!TryFind(done.FragmentId, out var row) || !TryRelease(row, done.Endpoint, change)) return; // a repetition
+        // already acknowledged
+        if (!TryFind(done.FragmentId, out var row) || !TryRelease(row, done.Endpoint, change)) return;
         ledger.Settle(row.Account, row.Route.Lanes[done.Endpoint].Key, done, row.Entries, row.LineBytes);
         if (done.Outcome is null) ledger.Late.AddDelivered(row.Route.Key, row.StoredAtMs);
         if (row.Owed > 1)
@@ -144,7 +145,7 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
         return true;
     }
 
-    /// <param name="count">Negative for copies that turned out to be unnecessary.</param>
+    /// <param name="count">The number of added copies; negative for copies that turned out to be unnecessary.</param>
     private void AddCopies(in FragmentRow row, int count, SpoolChange change)
     {
         var (destination, tenant, _) = row.Route.Key;

@@ -25,7 +25,7 @@ internal sealed class HeldFile : IDisposable
     private readonly SqliteStatement _insert;
     private readonly SqliteStatement _delete;
 
-    // By the identity of the array: a record that has not changed is not written again.
+    // Records are keyed by array reference, so that an unchanged record is not written again.
     private readonly Dictionary<SourceKey, Dictionary<byte[], long>> _stored = [];
     private readonly List<Row> _added = [];
     private readonly List<Row> _removed = [];
@@ -33,7 +33,7 @@ internal sealed class HeldFile : IDisposable
     private bool _hasResidue; // unreferenced ranges may have content
 
     /// <summary>Reads the stored lines, and erases all other content of the file.</summary>
-    /// <remarks>The table is no part of the layout, so a release without it can still open the spool.</remarks>
+    /// <remarks>The table is not part of the versioned schema, so an older release can still open the spool.</remarks>
     /// <exception cref="IOException">The disk failed.</exception>
     public HeldFile(string directory, SqliteDatabase database, SpoolEvents events)
     {
@@ -52,7 +52,7 @@ internal sealed class HeldFile : IDisposable
         Erase();
     }
 
-    /// <summary>The records that were damaged when the file was opened.</summary>
+    /// <summary>The number of records that were found damaged when the file was opened.</summary>
     public int LostRecords { get; private set; }
 
     public static bool HasContent(string directory) =>
@@ -66,7 +66,7 @@ internal sealed class HeldFile : IDisposable
     /// <exception cref="IOException">The disk failed or is full.</exception>
     public void Write(SpoolTransaction transaction)
     {
-        _hasResidue |= _added.Count > 0; // of a commit that failed
+        _hasResidue |= _added.Count > 0; // left by a commit that failed
         _added.Clear();
         _removed.Clear();
         foreach (var position in transaction.Positions) Compare(position.Source, position.Held);
@@ -97,7 +97,8 @@ internal sealed class HeldFile : IDisposable
         }
     }
 
-    /// <summary>The transaction is durable: erases the records that it has released or replaced.</summary>
+    /// <summary>Call it once the transaction is durable. Erases the records that the transaction released or
+    /// replaced.</summary>
     public void Committed()
     {
         foreach (var row in _added) Add(row);
@@ -142,7 +143,8 @@ internal sealed class HeldFile : IDisposable
         yield return (start, long.MaxValue);
     }
 
-    /// <summary>Not synced: after a power failure, the next start erases what is left.</summary>
+    /// <summary>Overwrites released records with zeros. The file is not synced: after a power failure, the next start
+    /// erases any remains.</summary>
     private void Erase()
     {
         if (_file is null) return;

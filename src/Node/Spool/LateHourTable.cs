@@ -10,15 +10,18 @@ internal sealed record LateHour(int Hour, int Stream, string Destination = "", s
     public const int AllStreams = -1;
 }
 
-/// <summary>Records when lines were read or delivered long after their timestamps. An audit needs this to cover what
-/// was delivered in a period, and to know what Loki cannot show yet. A part of the index's transactions.</summary>
-/// <remarks>Current lines write nothing. The table is not part of the layout, so it prevents no rollback.</remarks>
+/// <summary>Records when lines were read or delivered long after their timestamps. An audit needs this to cover all
+/// lines delivered in a period, and to know which lines Loki cannot return yet. It is written in the index's
+/// transactions.</summary>
+/// <remarks>Lines with recent timestamps cause no write. The table is not part of the versioned schema, so an older
+/// release can still open the spool.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class LateHourTable(SqliteDatabase database)
 {
     private const long MinuteMs = 60_000;
 
-    /// <summary>Rows that are remembered as written, so that each is usually written once a minute.</summary>
+    /// <summary>The size limit of the cache of written rows, with which each row is usually written only once a
+    /// minute.</summary>
     private const int WrittenMax = 2 * StreamTable.StreamsMax;
 
     private const string Create =
@@ -29,7 +32,7 @@ internal sealed class LateHourTable(SqliteDatabase database)
             PRIMARY KEY (hour, stream, destination, tenant)) WITHOUT ROWID
         """;
 
-    private readonly Dictionary<LateHour, long> _written = []; // with the oldest timestamp
+    private readonly Dictionary<LateHour, long> _written = []; // the value is the oldest timestamp written
     private SqliteStatement? _set;
     private DateTimeOffset _now;
     private long _minuteMs;
@@ -48,12 +51,14 @@ internal sealed class LateHourTable(SqliteDatabase database)
         if (!LokiVisibility.IsCurrent(oldest, _now)) Set(new LateHour(at.Hour, at.Stream), oldest);
     }
 
-    /// <summary>A resent dead letter has no counts, so it stands for all streams of its tenant.</summary>
+    /// <summary>Records a resent dead letter. It has no per-stream counts, so it marks all streams of its tenant as
+    /// late.</summary>
     public void AddResent(Fragment fragment) =>
         SetAll(fragment.Key, fragment.Facts.TimestampMin, fragment.Facts.TimestampMax);
 
-    /// <summary>The index has no timestamps of a fragment. Its current lines are about as old as the fragment, and
-    /// <see cref="Find"/> adds the others.</summary>
+    /// <summary>Records the delivery of a fragment, if it was late. The index does not store a fragment's timestamps,
+    /// so its lines are assumed to be about as old as the fragment. <see cref="Find"/> accounts for lines that were
+    /// already old when stored.</summary>
     public void AddDelivered(FragmentKey key, long storedAtMs)
     {
         var storedAt = storedAtMs * UnixNanoseconds.PerMillisecond;
@@ -61,11 +66,11 @@ internal sealed class LateHourTable(SqliteDatabase database)
         SetAll(key, storedAt - UnixNanoseconds.Of(LokiVisibility.CurrentWithin), storedAt);
     }
 
-    /// <summary>The transaction failed.</summary>
+    /// <summary>Clears the cache of written rows after a failed transaction.</summary>
     public void Forget() => _written.Clear();
 
-    /// <summary>Keeps as many rows as the counts can have, for as long as the ledger. The table exists afterwards.
-    /// </summary>
+    /// <summary>Deletes rows that are older than the ledger's retention, or exceed <see cref="StreamTable.RowsMax"/>.
+    /// Creates the table if it is missing.</summary>
     public void Prune()
     {
         var expiredMs = _now.AddHours(-LedgerTable.HoursMax).ToUnixTimeMilliseconds();
@@ -79,8 +84,8 @@ internal sealed class LateHourTable(SqliteDatabase database)
             """);
     }
 
-    /// <summary>The rows that can concern deliveries from a time on: later ones, and those of the hours in which a
-    /// backlog was read that was delivered later.</summary>
+    /// <summary>Reads the rows relevant to deliveries since <paramref name="sinceMs"/>: rows written since then, and
+    /// rows from the hours in which a backlog was read that was delivered since then.</summary>
     public static Dictionary<LateHour, LateDelivery> Read(SqliteDatabase database, long sinceMs)
     {
         var rows = new Dictionary<LateHour, LateDelivery>();

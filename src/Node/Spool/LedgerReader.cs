@@ -28,15 +28,15 @@ internal sealed class LedgerReader(string path) : IDisposable
 
     private const string FirstHour = $"SELECT max(hour) + 1 FROM accounts WHERE source = '{LedgerTable.Pruned}'";
 
-    /// <summary>How often the last day is added up at the most, for whoever scrapes metrics.</summary>
+    /// <summary>How long the balance of the last day is cached, so that not every metrics scrape computes it.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromMinutes(5);
 
     private readonly Lock _reading = new();
     private (long At, LedgerBalance Balance)? _lastDay;
     private bool _isDisposed;
 
-    /// <summary>All rows at one moment.</summary>
-    /// <param name="since">Rows from the hour that contains this time.</param>
+    /// <summary>Reads the rows from one consistent snapshot.</summary>
+    /// <param name="since">The rows start with the hour that contains this time.</param>
     public LedgerRows Read(DateTimeOffset since)
     {
         lock (_reading)
@@ -57,7 +57,8 @@ internal sealed class LedgerReader(string path) : IDisposable
         }
     }
 
-    /// <summary>All lines and samples of the last 24 hours, as they were some minutes ago at the most.</summary>
+    /// <summary>The balance of all lines and samples of the last 24 hours. The result is cached for 5
+    /// minutes.</summary>
     public LedgerBalance LookAtLastDay(TimeProvider time)
     {
         lock (_reading)
@@ -72,7 +73,7 @@ internal sealed class LedgerReader(string path) : IDisposable
             }
             catch (IOException)
             {
-                // The disk fails: the spool says so.
+                // The spool reports disk failures itself.
             }
 
             _lastDay = (time.GetTimestamp(), balance);
@@ -80,8 +81,10 @@ internal sealed class LedgerReader(string path) : IDisposable
         }
     }
 
-    /// <param name="since">The first hour. Earlier ones are included if lines of them were sent since.</param>
-    /// <param name="commits">Held briefly, so that the counts and the edges are of the same commit.</param>
+    /// <param name="since">The first hour to count. Earlier hours are included if their lines were sent in or after
+    /// this hour.</param>
+    /// <param name="commits">The spool's write lock. It is held briefly, so that the counts and the edges reflect the
+    /// same commit.</param>
     public StreamCounts CountStreams(int since, Lock commits, EdgeTable edgeTable, TimeProvider time)
     {
         lock (_reading)

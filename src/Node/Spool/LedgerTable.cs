@@ -5,24 +5,27 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>The ledger: what became of lines, by the hour in which they were stored. It is written in the
-/// index's transactions.</summary>
-/// <remarks>Fragments and dead letters refer to an account, which is a source in an hour. Waiting lines are not written
-/// here. They are counted where they are stored, so that a fragment that disappears shows as a difference.</remarks>
+/// <summary>Writes the ledger, which counts the outcomes of lines by the hour in which they were stored. It is written
+/// in the index's transactions.</summary>
+/// <remarks>Fragments and dead letters refer to an account, which stands for one source in one hour. Lines in the
+/// backlog are not written here. They are counted from the fragments table, so that a fragment that disappears shows up
+/// as an imbalance.</remarks>
 /// <seealso href="docs/decisions/0036-ledger.md"/>
 internal sealed class LedgerTable
 {
-    /// <summary>Hours that are kept, with their accounts.</summary>
+    /// <summary>The ledger's retention, in hours.</summary>
     public const int HoursMax = 30 * 24;
 
-    /// <summary>When there are more rows, the oldest hours are removed sooner. About 20 MiB. It limits what lines with
-    /// many tenant names can use.</summary>
+    /// <summary>When the ledger has more rows, the oldest hours are removed early. This limits it to about 20 MiB, even
+    /// if lines have many different tenants.</summary>
     public const int RowsMax = 200_000;
 
-    /// <summary>The source of an account without lines, which says that its hour and those before have gone.</summary>
+    /// <summary>The source name of a marker account, which records that its hour and all earlier hours have been
+    /// pruned.</summary>
     public const string Pruned = "";
 
-    private readonly Dictionary<string, long> _accounts = new(StringComparer.Ordinal); // of the hour
+    // account ids of the current hour, by source
+    private readonly Dictionary<string, long> _accounts = new(StringComparer.Ordinal);
     private readonly Dictionary<(long Account, string Destination, string Tenant, string Outcome),
         (long Lines, long Bytes)> _changes = [];
 
@@ -56,7 +59,8 @@ internal sealed class LedgerTable
 
     public LossTable RecentLosses { get; }
 
-    /// <summary>Lines that this node has pushed without proof. Older releases would take them for losses.</summary>
+    /// <summary>Lines that this node has pushed without proof that they were stored. They have their own table, because
+    /// older releases would report them as losses.</summary>
     public LossTable RecentUnverified { get; }
 
     /// <summary>Starts the ledger's part of a transaction.</summary>
@@ -94,7 +98,7 @@ internal sealed class LedgerTable
     public void Add(in LedgerNote note) =>
         Add(AccountOf(note.Source), note.Destination, note.Tenant, note.Outcome, note.Lines, note.Bytes);
 
-    /// <param name="account">0: nothing is written.</param>
+    /// <param name="account">The account's id. If it is 0, no ledger row is written.</param>
     public void Add(long account, string destination, string tenant, string outcome, long lines, long bytes)
     {
         if (Losses.FindReason(destination, outcome) is { } reason) RecentLosses.Add(destination, reason, lines);
@@ -114,14 +118,15 @@ internal sealed class LedgerTable
     public void Enter(Fragment fragment)
     {
         _streams.Add(fragment);
-        if (fragment.Source.Length == 0) return; // a dead letter that is sent again has its account
+        if (fragment.Source.Length == 0) return; // a resent dead letter already has an account
         (fragment.Account, fragment.Hour) = (AccountOf(fragment.Source), _hour);
         var further = fragment.Endpoints.Count - 1L;
         Add(fragment.Account, fragment.Key.Destination, fragment.Key.Tenant, LedgerOutcome.Copied,
             further * fragment.Facts.Entries, further * fragment.Facts.LineBytes);
     }
 
-    /// <summary>Audits no longer expect the lines of a letter under their old labels.</summary>
+    /// <summary>Subtracts a relabeled dead letter from the stream counts, so that audits no longer expect its lines
+    /// under their old labels.</summary>
     public void RemoveCounts(RelabeledLetter letter)
     {
         _streams.Subtract(letter.Key, letter.Streams);
@@ -153,7 +158,7 @@ internal sealed class LedgerTable
         }
     }
 
-    /// <summary>Counts what became of a fragment that a lane does not need any more.</summary>
+    /// <summary>Counts the outcome of a fragment that a lane has acknowledged.</summary>
     public void Settle(long account, in LaneKey lane, in Acknowledgement done, long entries, long lineBytes)
     {
         Add(account, lane.Destination, lane.Tenant, LedgerOutcome.Discarded, done.Discarded, done.DiscardedBytes);
@@ -162,7 +167,8 @@ internal sealed class LedgerTable
         var outcome = Carrier.Of(lane)?.Outcome ?? LedgerOutcome.Delivered;
         Add(account, lane.Destination, lane.Tenant, done.Outcome ?? outcome, entries - done.Refused,
             lineBytes - done.RefusedBytes);
-        // Older releases skip a row without lines. They would count an unknown outcome as dropped.
+        // The count goes into the bytes column, because older releases skip rows with 0 lines and would otherwise count
+        // this unknown outcome as dropped.
         if (done.Unverified > 0)
             Add(account, lane.Destination, lane.Tenant, LedgerOutcome.Unverified, lines: 0, bytes: done.Unverified);
     }
@@ -187,7 +193,7 @@ internal sealed class LedgerTable
         RecentUnverified.EndTransaction(isCommitted: true);
     }
 
-    /// <summary>The transaction failed.</summary>
+    /// <summary>Drops the pending changes after a failed transaction.</summary>
     public void Forget()
     {
         _streams.Forget();
@@ -200,8 +206,8 @@ internal sealed class LedgerTable
 
     public static long HourOf(DateTimeOffset time) => time.ToUnixTimeSeconds() / 3600;
 
-    /// <summary>Removes a whole hour. The fragments that are left of it have no account then,
-    /// and are not counted.</summary>
+    /// <summary>Removes expired hours, and further old hours while there are too many rows. Remaining fragments of
+    /// those hours lose their account, and are no longer counted.</summary>
     private void Prune()
     {
         // The hour in which the period begins is kept too.

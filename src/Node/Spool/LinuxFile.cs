@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Weir.Node.Spool;
 
-/// <summary>System calls for files that .NET does not have.</summary>
+/// <summary>File system calls that .NET does not expose.</summary>
 internal static partial class LinuxFile
 {
     private const int Interrupted = 4;
@@ -21,7 +21,7 @@ internal static partial class LinuxFile
     public static bool IsFull(IOException fault) =>
         fault is DatabaseException { IsDiskFull: true } || fault.HResult is NoSpace or QuotaUsedUp;
 
-    /// <summary>True when the disk cannot read what was written, probably for good.</summary>
+    /// <summary>Whether the error means that stored data is unreadable, probably permanently.</summary>
     public static bool IsUnreadable(IOException fault) => Unreadable.Contains(fault.HResult);
 
     /// <summary>Makes the file's bytes and length durable, but not its times. That is one journal

@@ -10,7 +10,7 @@ namespace Weir.Node.Spool;
 /// Only <see cref="List"/> is thread-safe.</remarks>
 internal sealed class LossTable
 {
-    /// <summary>Pairs of component and reason. The most recent ones are kept.</summary>
+    /// <summary>The most pairs of component and reason that the table holds. The most recent pairs are kept.</summary>
     public const int RowsMax = 32;
 
     private static readonly long ShownForMs = (long)SpoolLosses.ShownFor.TotalMilliseconds;
@@ -36,17 +36,18 @@ internal sealed class LossTable
             Since = FaultMessages.ReadTime(row.FirstMs),
         });
 
-    /// <param name="component">"" for the spool itself.</param>
+    /// <param name="component">The component that lost the data; empty for the spool itself.</param>
     public void Add(string component, string reason, long count)
     {
         if (count > 0) _added[(component, reason)] = _added.GetValueOrDefault((component, reason)) + count;
     }
 
-    /// <summary>Takes back lines that have turned out not to be lost.</summary>
+    /// <summary>Subtracts lines that turned out not to be lost.</summary>
     public void Subtract(string component, string reason, long count) =>
         _added[(component, reason)] = _added.GetValueOrDefault((component, reason)) - count;
 
-    /// <summary>Call it in the transaction. Losses that are less than an hour apart add up.</summary>
+    /// <summary>Writes the added losses. Call it inside the transaction. Losses that are less than an hour apart are
+    /// summed in one row.</summary>
     public void Write(DateTimeOffset now)
     {
         if (_added.Count == 0) return;
@@ -78,7 +79,8 @@ internal sealed class LossTable
         _added.Clear();
     }
 
-    /// <summary>A clock that was set back by days must not keep a loss for days.</summary>
+    /// <summary>Lists the losses that are still shown. Rows far in the future are skipped, so that setting the clock
+    /// back by days does not show a loss for days.</summary>
     private IEnumerable<Row> ListRecent(long nowMs) =>
         _rows.Where(row => row.LastMs > nowMs - ShownForMs && row.LastMs < nowMs + ShownForMs);
 

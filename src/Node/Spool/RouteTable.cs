@@ -45,7 +45,7 @@ internal sealed class RouteTable(SqliteDatabase database)
         return lane;
     }
 
-    /// <summary>Removes its rows. <see cref="Forget(Route)"/> follows the commit.</summary>
+    /// <summary>Deletes the rows of a route and its lanes. Call <see cref="Forget(Route)"/> after the commit.</summary>
     public void Delete(Route route)
     {
         _deleteLanes.Bind(1, route.Id).Run();
@@ -58,7 +58,7 @@ internal sealed class RouteTable(SqliteDatabase database)
         _routesById.Remove(route.Id);
     }
 
-    /// <summary>Forgets what a transaction has made that failed.</summary>
+    /// <summary>Removes from memory the routes and lanes that a failed transaction created.</summary>
     public void Forget(SpoolChange change)
     {
         foreach (var (route, lane) in change.NewLanes) route.Lanes.TryRemove(lane.Key.Endpoint, out _);

@@ -1,6 +1,6 @@
 namespace Weir.Node.Spool;
 
-/// <summary>What memory knows of a segment file. Numbers grow and are never used twice.</summary>
+/// <summary>The in-memory state of a segment file. Segment numbers increase and are never reused.</summary>
 internal sealed class Segment(long number, string path, long bytes)
 {
     public long Number { get; } = number;
@@ -10,7 +10,7 @@ internal sealed class Segment(long number, string path, long bytes)
     /// <summary>Offset of the next record.</summary>
     public long Bytes { get; set; } = bytes;
 
-    /// <summary>Records that an endpoint still needs.</summary>
+    /// <summary>The number of records that an endpoint still needs.</summary>
     public long Owed { get; set; }
 
     /// <summary>Bytes of records that left <see cref="Owed"/> since holes were last punched.</summary>

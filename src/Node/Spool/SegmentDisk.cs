@@ -11,11 +11,11 @@ public class SegmentDisk
         RandomAccess.Write(file, pieces, offset);
 
     /// <returns>Bytes read; 0 at the end.</returns>
-    /// <exception cref="IOException">The disk cannot read it.</exception>
+    /// <exception cref="IOException">The disk cannot read the range.</exception>
     public virtual int Read(SafeFileHandle file, Span<byte> into, long offset) =>
         RandomAccess.Read(file, into, offset);
 
-    /// <summary>Makes what was written durable.</summary>
+    /// <summary>Syncs the written bytes to the disk.</summary>
     /// <exception cref="IOException">The disk failed. It stays unknown whether the written
     /// bytes are durable.</exception>
     public virtual void Sync(SafeFileHandle file) => LinuxFile.SyncData(file);

@@ -6,8 +6,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>The bytes of segment files. A record has enough data of its fragment to send it when
-/// the index is lost.</summary>
+/// <summary>The binary format of segment files. Each record has enough metadata to send its fragment even if the index
+/// is lost.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class SegmentFormat
 {
@@ -48,7 +48,8 @@ internal static class SegmentFormat
     public static int LengthOf(Fragment fragment) => HeaderLengthOf(fragment) + fragment.Body.Length;
 
     /// <summary>Creates the header that comes before a fragment's body.</summary>
-    /// <exception cref="ArgumentException">Its names need more than <see cref="RecordHeaderBytesMax"/>.</exception>
+    /// <exception cref="ArgumentException">The destination, tenant and endpoint names make the header exceed
+    /// <see cref="RecordHeaderBytesMax"/>.</exception>
     public static byte[] MakeHeader(Fragment fragment, uint salt)
     {
         var (destination, tenant, partition) = fragment.Key;

@@ -1,11 +1,9 @@
 namespace Weir.Node.Spool;
 
-/// <summary>Frees the space of records that nobody needs any more, in files that other records keep alive. So a lane
-/// that stands still only uses space for its own bytes.</summary>
-/// <remarks>
-/// A gap is everything between the records that the index still needs. So nobody has to store which holes exist, and
-/// punching one twice does no harm. Use it from one thread at a time.
-/// </remarks>
+/// <summary>Punches holes over acknowledged records in segment files that still contain needed records. A stalled lane
+/// then uses disk space only for its own data.</summary>
+/// <remarks>A gap is the whole range between two records that the index still needs. Existing holes therefore need not
+/// be recorded, and punching a hole twice does no harm. Use this class from one thread at a time.</remarks>
 /// <seealso href="docs/decisions/0003-spool-segments-and-sqlite.md"/>
 internal sealed class SegmentHoles(SegmentStore segments, SpoolIndex index, SpoolEvents events)
 {
@@ -17,7 +15,7 @@ internal sealed class SegmentHoles(SegmentStore segments, SpoolIndex index, Spoo
     /// <summary>True when enough was freed to punch holes together with a commit that is durable anyway.</summary>
     public bool IsDue => _isSupported && segments.IsPunchDue;
 
-    /// <summary>Bytes that later holes will free. Any thread.</summary>
+    /// <summary>Bytes that punching holes will free later. Safe to read from any thread.</summary>
     public long Reclaimable => _isSupported ? segments.FreedInAll : 0;
 
     /// <summary>True when punching holes would help a full spool.</summary>
@@ -25,8 +23,8 @@ internal sealed class SegmentHoles(SegmentStore segments, SpoolIndex index, Spoo
 
     /// <summary>Punches holes into the files in which records were freed. Call it only
     /// after a durable commit.</summary>
-    /// <exception cref="IOException">The disk failed for one file. The others are done, and that
-    /// one is tried again.</exception>
+    /// <exception cref="IOException">The disk failed for one file. The other files were processed, and the next call
+    /// retries the failed one.</exception>
     public void PunchFreed()
     {
         if (!_isSupported) return;
@@ -52,7 +50,8 @@ internal sealed class SegmentHoles(SegmentStore segments, SpoolIndex index, Spoo
         if (failed is not null) throw failed;
     }
 
-    /// <summary>Counts everything that nobody needs as freed: a new process does not know which holes exist.</summary>
+    /// <summary>Counts all unneeded bytes as freed. Called at startup, when it is not known which holes already
+    /// exist.</summary>
     public void CountFreed()
     {
         foreach (var segment in segments.All)

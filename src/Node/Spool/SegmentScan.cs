@@ -24,7 +24,8 @@ internal static class SegmentScan
                 continue;
             }
 
-            // The checksums have a salt. So a log line that looks like a record is not taken for one.
+            // Search for the next magic number. The checksums are salted, so a log line that looks like a record is not
+            // mistaken for one.
             var rest = file.Span[(offset + 1)..];
             var skip = rest.IndexOf(magic);
             skip = skip < 0 ? rest.Length + 1 : skip + 1;
@@ -36,7 +37,7 @@ internal static class SegmentScan
         return found;
     }
 
-    /// <summary>Bytes at the end that are not whole records.</summary>
+    /// <summary>Counts the bytes at the end of the file that do not form a complete record.</summary>
     public static long TornBytes(ReadOnlyMemory<byte> file, long end, uint salt)
     {
         var rest = end < file.Length ? file[(int)end..] : default;

@@ -24,7 +24,7 @@ internal sealed class SegmentStore : IDisposable
     private long _bytes;
     private long _freed;
 
-    /// <param name="found">Segments of earlier processes. Nothing is appended to them.</param>
+    /// <param name="found">The segments that earlier processes wrote. Nothing is appended to them.</param>
     /// <param name="numberNext">Higher than every number that was used in this directory.</param>
     public SegmentStore(
         string directory, IEnumerable<Segment> found, long numberNext, uint salt, long segmentBytesMax,
@@ -55,7 +55,7 @@ internal sealed class SegmentStore : IDisposable
     /// which gets no holes.</summary>
     public long Freed => _freed - (TryGet(_numberNext - 1, out var newest) ? newest.Freed : 0);
 
-    /// <summary>As <see cref="Freed"/>, with the newest file. Any thread.</summary>
+    /// <summary>Like <see cref="Freed"/>, but including the newest file. Safe to read from any thread.</summary>
     public long FreedInAll => Volatile.Read(ref _freed);
 
     /// <summary>True when as much as a whole segment is free: punching holes is then worth its cost.</summary>
@@ -90,9 +90,9 @@ internal sealed class SegmentStore : IDisposable
         return (segment.Number, offset);
     }
 
-    /// <summary>Undoes the last append, which the index did not accept.</summary>
-    /// <param name="certain">The index cannot contain it, even after a crash. Otherwise the bytes stay until a later
-    /// commit is durable.</param>
+    /// <summary>Undoes the last append, after the index transaction failed.</summary>
+    /// <param name="certain">True if the index cannot refer to the records, even after a crash. Otherwise the bytes
+    /// stay until a later commit is durable.</param>
     public void Abandon(long segment, long offset, bool certain)
     {
         if (certain && segment == _active?.Number)
@@ -110,8 +110,8 @@ internal sealed class SegmentStore : IDisposable
     public bool TryGet(long number, out Segment segment) => _segments.TryGetValue(number, out segment!);
 
     /// <summary>Counts records that were added to a segment, or that nobody needs any more.</summary>
-    /// <param name="fragments">Less than 0 for records that nobody needs.</param>
-    /// <param name="length">Bytes of the records that nobody needs.</param>
+    /// <param name="fragments">The change in the number of needed records: negative when records are released.</param>
+    /// <param name="length">Bytes of the released records.</param>
     public void Count(long number, long fragments, long length)
     {
         if (!TryGet(number, out var segment)) return;
@@ -128,7 +128,7 @@ internal sealed class SegmentStore : IDisposable
     }
 
     /// <summary>Starts a new segment when nobody needs the active one, so that it can be deleted.</summary>
-    /// <returns>False when the active one is needed or empty.</returns>
+    /// <returns>False if the active segment is empty or still has needed records.</returns>
     public bool TryEndIdle()
     {
         if (_active is not { Owed: 0, Bytes: > SegmentFormat.FileHeaderBytes }) return false;
@@ -149,9 +149,9 @@ internal sealed class SegmentStore : IDisposable
         CountFreed(newest, 0);
     }
 
-    /// <summary>Deletes the files that nobody needs. Call it only after a durable commit: after a crash, their rows
-    /// must not come back.</summary>
-    /// <exception cref="IOException">The disk failed. The rest is deleted next time.</exception>
+    /// <summary>Deletes the files without needed records. Call it only after a durable commit, so that a crash cannot
+    /// restore rows that point into them.</summary>
+    /// <exception cref="IOException">The disk failed. The next call deletes the remaining files.</exception>
     public void DeleteIdle()
     {
         foreach (var (_, segment) in _segments)
@@ -172,12 +172,12 @@ internal sealed class SegmentStore : IDisposable
         return false;
     }
 
-    /// <summary>True when <see cref="EmptyIdle"/> has something to give back.</summary>
+    /// <summary>True if <see cref="EmptyIdle"/> can free space.</summary>
     public bool HasIdleNewest =>
         TryGet(_numberNext - 1, out var newest) && newest is { Owed: 0, Bytes: > SegmentFormat.FileHeaderBytes };
 
-    /// <summary>Punches the gaps of a file that stays. Call it only after a durable commit: after a crash, no row
-    /// may point at zeros.</summary>
+    /// <summary>Punches holes over the gaps of a segment. Call it only after a durable commit, so that a crash cannot
+    /// restore rows that point at zeros.</summary>
     /// <param name="gaps">All gaps, including those that were punched before.</param>
     /// <param name="holes">Bytes of the whole blocks in the gaps.</param>
     /// <returns>False when the file system does not support holes.</returns>
@@ -203,12 +203,12 @@ internal sealed class SegmentStore : IDisposable
     public bool IsNewest(Segment segment) => segment.Number == _numberNext - 1;
 
     /// <summary>Reads from the file of any segment.</summary>
-    /// <returns>How much there was; 0 at the end.</returns>
-    /// <exception cref="IOException">The disk cannot read it.</exception>
+    /// <returns>The number of bytes read; 0 at the end of the file.</returns>
+    /// <exception cref="IOException">The disk cannot read the range.</exception>
     public int Read(SafeFileHandle file, Span<byte> into, long offset) => _disk.Read(file, into, offset);
 
-    /// <summary>Reads a whole segment. What the disk cannot read is zeros.</summary>
-    /// <exception cref="IOException">It cannot be opened.</exception>
+    /// <summary>Reads a whole segment. Unreadable blocks are returned as zeros.</summary>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
     public byte[] ReadAll(Segment segment)
     {
         var bytes = new byte[segment.Bytes];

@@ -3,12 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Weir.Node.Spool;
 
-/// <summary>Up to which fragment the pushes of each lane have begun: one number a lane,
-/// overwritten without syncing.</summary>
-/// <remarks>
-/// It costs one small write a push. After a kill the number is still in the page cache, and that is all it is for.
-/// After a power failure it may be too low, but never too high. Any thread can use it.
-/// </remarks>
+/// <summary>Stores the send mark of each lane: the highest fragment id whose push may have begun. Each mark is
+/// overwritten in place, without syncing.</summary>
+/// <remarks>Each push costs one small write. A mark only needs to survive a killed process, which the page cache
+/// ensures. After a power failure it may be too low, but never too high. This class is thread-safe.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class SendMarks : IDisposable
 {
@@ -24,9 +22,9 @@ internal sealed class SendMarks : IDisposable
 
     private SendMarks(SafeFileHandle file) => _file = file;
 
-    /// <param name="idMax">The highest fragment id that can exist. A higher number is damaged, and
-    /// counts as this one.</param>
-    /// <exception cref="SpoolException">A newer build made it.</exception>
+    /// <param name="idMax">The highest fragment id that can exist. A higher mark is corrupt, and is replaced by this
+    /// id.</param>
+    /// <exception cref="SpoolException">A newer version of Weir created the file.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public static SendMarks Open(string path, long idMax)
     {
@@ -63,7 +61,7 @@ internal sealed class SendMarks : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    /// <summary>Row ids start at 1: the first slot is the header.</summary>
+    /// <summary>The file offset of a lane's mark. Row ids start at 1, which leaves slot 0 for the header.</summary>
     private static long OffsetOf(long lane) => lane * SlotBytes;
 
     private void Repair(long idMax)

@@ -14,12 +14,12 @@ internal sealed class SpoolBudget(SpoolOptions options, SpoolEvents events)
     /// <summary>Free disk space now.</summary>
     public long DiskFree => new DriveInfo(options.Directory).AvailableFreeSpace;
 
-    /// <summary>Measures the free disk space. Other programs change it as well.</summary>
+    /// <summary>Recomputes the budget from the free disk space, which other programs also change.</summary>
     /// <param name="held">Disk space that the spool uses now.</param>
     public void Measure(long held)
     {
         var wasReduced = IsReduced;
-        // Never less than one commit. If even that does not fit, the disk reports it.
+        // The budget always has room for one commit. If the disk does not, the write fails with a disk-full error.
         var share = Math.Max((long)((DiskFree + held) * options.DiskShareMax), SpoolOptions.BytesMin);
         Volatile.Write(ref _bytesMax, Math.Min(options.BytesMax, share));
         if (IsReduced && !wasReduced) events.BudgetReduced(options.BytesMax, BytesMax);

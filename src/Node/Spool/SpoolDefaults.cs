@@ -2,8 +2,8 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Spool;
 
-/// <summary>Marks a new spool. One that an earlier release began keeps the defaults that decide its labels, so that an
-/// upgrade changes no stream or series.</summary>
+/// <summary>Writes and reads marker files that show which release created a spool. A spool from an earlier release
+/// keeps that release's label defaults, so that an upgrade changes no stream or series.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class SpoolDefaults
 {
@@ -22,11 +22,11 @@ internal static class SpoolDefaults
         WholeFile.Replace(Path.Combine(spoolPath, FileName), Version, WholeFile.Private);
     }
 
-    /// <summary>Whether the spool began before 0.9.0.</summary>
+    /// <summary>Whether the spool was created before 0.9.0.</summary>
     public static bool IsUpgraded(string spoolPath) =>
         HasFile(spoolPath, SpoolSchema.FileName) && !HasFile(spoolPath, FileName);
 
-    /// <summary>Whether the spool began before 0.11.0. Opening the spool does not change the answer.</summary>
+    /// <summary>Whether the spool was created before 0.11.0. Opening the spool does not change the result.</summary>
     public static bool KeepsShortHostName(string spoolPath) =>
         !HasFile(spoolPath, HostNameFileName) && Array.Exists(SignsOfUse, name => HasFile(spoolPath, name));
 

@@ -53,7 +53,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
     private SpoolLosses _losses;
     private int _saidNoteFailed;
 
-    /// <summary>What the disk lost since the start.</summary>
+    /// <summary>The fragments and entries that the disk has lost since the process started.</summary>
     public SpoolLosses Losses
     {
         get
@@ -65,7 +65,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
     private readonly MetricFamily _gauges = metrics.Gauge("weir_spool_bytes", "Disk space used by the spool.");
 
     /// <summary>Shows the spool's usage in the metrics until the registration is disposed.</summary>
-    /// <param name="reserve">Bytes reserved on the disk.</param>
+    /// <param name="reserve">Returns the bytes of reserved disk space.</param>
     public IDisposable Watch(Func<SpoolUsage> usage, Func<long> reserve)
     {
         var reserved = metrics.Gauge(
@@ -87,8 +87,8 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
         });
     }
 
-    /// <summary>Shows in the metrics what does not add up in the ledger.</summary>
-    /// <param name="lastDay">All lines and samples of the last 24 hours.</param>
+    /// <summary>Exports the ledger's counts of lost, duplicated and missed lines as metrics.</summary>
+    /// <param name="lastDay">Returns the balance of all lines and samples of the last 24 hours.</param>
     public IDisposable Watch(Func<LedgerBalance> lastDay)
     {
         var unaccounted = metrics.Gauge("weir_ledger_unaccounted_lines",
@@ -205,7 +205,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
             new LogField("error", fault));
     }
 
-    /// <summary>Logged once a process.</summary>
+    /// <summary>Warns that the file system cannot punch holes. Called at most once per process.</summary>
     public void HolesUnsupported() =>
         log.Write(LogSeverity.Warn, Part,
             "the file system cannot punch holes in files, so a stalled endpoint can use far more spool space than its "

@@ -13,8 +13,8 @@ internal sealed class SpoolIndex
     /// <summary>Bytes counted for the rows of a fragment.</summary>
     public const int RowBytes = 96;
 
-    /// <summary>When there are more routes, those without waiting fragments are removed: lines can contain any
-    /// number of tenant names.</summary>
+    /// <summary>Routes without a backlog are removed once there are at least this many routes. The limit is needed
+    /// because lines can name any number of tenants.</summary>
     public const int RoutesMin = 1000;
 
     private readonly RouteTable _routes;
@@ -61,15 +61,15 @@ internal sealed class SpoolIndex
     public IEnumerable<Fault> ListLosses(DateTimeOffset now) =>
         _ledger.RecentLosses.List(now).Concat(_ledger.RecentUnverified.List(now));
 
-    /// <summary>All lanes that had something waiting at the start or later.</summary>
+    /// <summary>The lanes that had a backlog at startup or have had one since.</summary>
     public IEnumerable<SpoolLane> Lanes => _routes.All.SelectMany(route => route.Lanes.Values);
 
     public SpoolLane? Find(LaneKey key) => _routes.Find(key);
 
     /// <summary>Writes one transaction. The counts change after the commit.</summary>
-    /// <param name="durable">False: the disk may write it later. The next durable transaction or a
-    /// checkpoint makes it durable.</param>
-    /// <exception cref="DatabaseException">Nothing changed.</exception>
+    /// <param name="durable">If false, the transaction is not synced. The next durable transaction or checkpoint then
+    /// makes it durable.</param>
+    /// <exception cref="DatabaseException">The transaction failed, and nothing was changed.</exception>
     public SpoolChange Write(
         SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved, HeldFile held, bool durable,
         DateTimeOffset now)
@@ -113,7 +113,7 @@ internal sealed class SpoolIndex
         });
 
     /// <summary>Changes which lanes need which fragments, in one transaction.</summary>
-    /// <exception cref="DatabaseException">Nothing changed.</exception>
+    /// <exception cref="DatabaseException">The transaction failed, and nothing was changed.</exception>
     public void Reroute(Action<FragmentTable, SpoolChange> write) => Run(durable: true, change =>
     {
         write(_rows, change);
@@ -122,7 +122,7 @@ internal sealed class SpoolIndex
 
     /// <summary>Turns a fragment whose bytes are lost into dead letters without bodies: one for each
     /// lane that needed it.</summary>
-    /// <returns>Its entries; -1 when it was gone already.</returns>
+    /// <returns>The number of entries in the fragment; -1 if it had already been removed.</returns>
     public long SetAside(LostFragment lost, DateTimeOffset at)
     {
         var entries = -1L;
@@ -172,7 +172,8 @@ internal sealed class SpoolIndex
         }
     }
 
-    /// <summary>On a full disk the log cannot grow. It has space when it starts again from its beginning.</summary>
+    /// <summary>Restarts the write-ahead log from its beginning, which gives it room on a full disk, where it cannot
+    /// grow.</summary>
     private bool TryRestartLog()
     {
         try
@@ -206,7 +207,8 @@ internal sealed class SpoolIndex
         return change;
     }
 
-    /// <summary>Writes the losses that the ledger has counted in this transaction, and one of the spool.</summary>
+    /// <summary>Writes the losses that the ledger has counted in this transaction, plus the given loss of the spool
+    /// itself.</summary>
     private void WriteLosses(string reason, long count, DateTimeOffset now)
     {
         _ledger.RecentLosses.Add("", reason, count);
@@ -250,11 +252,12 @@ internal sealed class SpoolIndex
         _segments.Count(segment, fragments, length);
     }
 
-    /// <summary>Removes routes whose lanes have nothing waiting. They are created again when they are needed.</summary>
+    /// <summary>Removes routes whose lanes have no backlog. They are created again when they are needed.</summary>
     private void ForgetIdle()
     {
         Route[] idle = [.. _routes.All.Where(route => route.Lanes.Values.All(lane => lane.Fragments == 0))];
-        _routesMax = Math.Max(RoutesMin, 2 * (_routes.Count - idle.Length)); // each search reads all of them
+        // doubling amortizes the cost of scanning all routes
+        _routesMax = Math.Max(RoutesMin, 2 * (_routes.Count - idle.Length));
         try
         {
             Run(durable: false, _ =>
@@ -264,13 +267,14 @@ internal sealed class SpoolIndex
         }
         catch (DatabaseException fault) when (fault.IsDiskFull)
         {
-            return; // the next commit does it
+            return; // a later commit tries again
         }
 
         foreach (var route in idle) _routes.Forget(route);
     }
 
-    /// <summary>Removes lanes of old configurations, which would add up.</summary>
+    /// <summary>Removes empty lanes and routes, which would otherwise accumulate as the configuration
+    /// changes.</summary>
     private void ForgetFormer()
     {
         try
@@ -283,7 +287,7 @@ internal sealed class SpoolIndex
         }
         catch (DatabaseException fault) when (fault.IsDiskFull)
         {
-            // The next start does it.
+            // The next start tries again.
         }
     }
 

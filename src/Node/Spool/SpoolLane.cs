@@ -4,19 +4,19 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>A fragment's key as its row refers to it, and the lanes that it leads to.</summary>
+/// <summary>A row of the routes table: a destination, tenant and partition, with one lane for each endpoint.</summary>
 internal sealed class Route(long id, FragmentKey key)
 {
     public long Id { get; } = id;
 
     public FragmentKey Key { get; } = key;
 
-    /// <summary>By the endpoint's name.</summary>
+    /// <summary>The route's lanes, by endpoint name.</summary>
     public ConcurrentDictionary<string, SpoolLane> Lanes { get; } = new(StringComparer.Ordinal);
 }
 
-/// <summary>The row of a lane, and what it has waiting. The writer's thread changes the counts; other
-/// threads read them.</summary>
+/// <summary>A row of the lanes table, with the size of the lane's backlog. The committing thread changes the counts,
+/// and other threads read them.</summary>
 internal sealed class SpoolLane(long id, LaneKey key)
 {
     private long _fragments;

@@ -7,7 +7,7 @@ public sealed record SpoolOptions
     /// builders can have open.</summary>
     public const long BytesMin = 8L << 20;
 
-    /// <summary>Enough for an endpoint that is away for days, on most hosts.</summary>
+    /// <summary>The default budget. On most hosts it is enough for an outage of several days.</summary>
     public const long BytesDefault = 10L << 30;
 
     /// <summary>Largest segment file. Smaller ones are deleted sooner, larger ones cost less.</summary>

@@ -8,9 +8,9 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Spool;
 
 /// <summary>A fragment that the disk lost.</summary>
-/// <param name="Reason">The word for metrics and dead letters.</param>
-/// <param name="File">The segment's name.</param>
-/// <param name="Fault">What was seen.</param>
+/// <param name="Reason">The reason code for metrics and dead letters, such as <c>missing</c>.</param>
+/// <param name="File">The name of the segment file.</param>
+/// <param name="Fault">A description of the error.</param>
 internal readonly record struct LostFragment(long Id, string Reason, string File, string Fault)
 {
     public static LostFragment Missing(long id, string file) => new(id, "missing", file, "the file is missing");
@@ -28,21 +28,21 @@ internal readonly record struct LostFragment(long Id, string Reason, string File
 /// <summary>A fragment that a lane needs.</summary>
 /// <param name="Length">Bytes of its record.</param>
 /// <param name="Account">The ledger's account of its lines.</param>
-/// <param name="Hour">Of the account.</param>
-/// <param name="Source">Of the account.</param>
+/// <param name="Hour">The hour of the account.</param>
+/// <param name="Source">The source of the account.</param>
 internal readonly record struct OwedFragment(long Id, int Length, long Account, long Hour, string Source);
 
 /// <summary>Reads the queue. It has its own connection, so that commits and reads do not wait for each other.</summary>
 internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments) : IDisposable
 {
-    /// <summary>After so many failed reads a fragment counts as lost. Lanes ask again, so this
-    /// takes some seconds.</summary>
+    /// <summary>A fragment counts as lost after this many failed reads. Lanes retry, so reaching the limit takes some
+    /// seconds.</summary>
     public const int AttemptsMax = 6;
 
-    /// <summary>A longer pause between two segments counts as a stop of the node.</summary>
+    /// <summary>A longer pause between two segments is assumed to be downtime of the node.</summary>
     private const long SegmentPauseMsMax = 60_000;
 
-    // By fragment: how many reads failed. Empty on a healthy disk.
+    // The number of failed reads, by fragment id. Empty on a healthy disk.
     private readonly ConcurrentDictionary<long, int> _failures = new();
     private readonly Lock _reading = new();
 
@@ -91,7 +91,8 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         return positions;
     }
 
-    /// <summary>The ranges of what a lane needs after an id.</summary>
+    /// <summary>Lists the next fragments that a lane needs after <paramref name="afterId"/>, without their
+    /// bodies.</summary>
     public IReadOnlyList<OwedFragment> ListOwed(SpoolLane lane, long afterId, int fragmentsMax, long bytesMax)
     {
         var rows = new List<OwedFragment>();
@@ -116,7 +117,8 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         return rows;
     }
 
-    /// <summary>The oldest and the newest fragment of a lane; 0 when it has none.</summary>
+    /// <summary>The ids of a lane's oldest and newest fragments, and when the oldest was stored. The ids are 0 if the
+    /// lane is empty.</summary>
     public (long FirstId, long LastId, DateTimeOffset OldestAt) SpanOf(SpoolLane lane)
     {
         lock (_reading)
@@ -131,7 +133,9 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
     }
 
     /// <inheritdoc cref="LaneBacklog.InputTime"/>
-    /// <remarks>Every start opens a new segment, so a stop always lies between two segments.</remarks>
+    /// <summary>Measures over how much time a lane's backlog of spans was received, without the node's downtime. Null
+    /// for other signals.</summary>
+    /// <remarks>Every start opens a new segment, so downtime always lies between two segments.</remarks>
     public TimeSpan? MeasureInputTime(SpoolLane lane)
     {
         if (FragmentKinds.Of(lane.Key.Destination) != FragmentKind.OtlpTraces) return null;
@@ -155,7 +159,8 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         }
     }
 
-    /// <summary>Reads bodies and checks their checksums, up to the first one that has to be read again.</summary>
+    /// <summary>Reads fragment bodies and verifies their checksums. Stops at the first read error that should be
+    /// retried.</summary>
     /// <param name="lost">Gets the fragments whose bytes are missing, damaged, or were unreadable too often.</param>
     /// <exception cref="IOException">The disk failed at the first fragment: try again.</exception>
     public List<Fragment> ReadBodies(IReadOnlyList<OwedFragment> rows, List<LostFragment> lost)
@@ -187,7 +192,7 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         }
         catch (IOException) when (found.Count + lost.Count > 0)
         {
-            // The fragments before it are returned. The next call starts with this one.
+            // Return the fragments read so far. The next call starts with the one that failed.
         }
         finally
         {
@@ -248,14 +253,15 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         }
     }
 
-    /// <returns>What is wrong with it; null when it is valid.</returns>
+    /// <returns>Null if the fragment is valid. Otherwise a function that creates the <see cref="LostFragment"/> from
+    /// its id and file name.</returns>
     /// <exception cref="IOException">The disk failed, but not often enough to give the fragment up.</exception>
     private Func<long, string, LostFragment>? TryRead(
         SafeFileHandle file, long id, int length, out Fragment fragment)
     {
         fragment = null!;
-        // Rented: when an endpoint comes back, it gets data as fast as the disk reads, and the same amount of
-        // garbage would pile up.
+        // Use pooled memory: a recovered endpoint is sent data as fast as the disk reads it, which would create garbage
+        // at the same rate.
         var rented = ArrayPool<byte>.Shared.Rent(length);
         var isTaken = false;
         try

@@ -5,7 +5,7 @@ using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Node.Spool;
 
-/// <summary>An open spool: what <see cref="SqliteSpool"/> uses and disposes.</summary>
+/// <summary>The parts of an open spool, which <see cref="SqliteSpool"/> uses and disposes of.</summary>
 internal sealed record SpoolParts(
     FileStream Lock, SqliteDatabase Database, SegmentStore Segments, SpoolIndex Index, SegmentHoles Holes,
     SpoolReader Reader, LedgerReader Ledger, SendMarks Marks, List<SourcePosition> Positions,
@@ -23,7 +23,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
     private readonly string _segmentsPath = Path.Combine(options.Directory, "segments");
     private bool _isIndexSetAside;
 
-    /// <exception cref="SpoolException">Another process uses it, or a newer build made it.</exception>
+    /// <exception cref="SpoolException">Another process is using the spool, or a newer version created it.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public SpoolParts Open(SegmentDisk disk)
     {
@@ -89,7 +89,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         }
     }
 
-    /// <summary>Also records whether held lines or the whole index were lost.</summary>
+    /// <summary>Opens the file of held lines, and records a loss if held lines or the whole index were lost.</summary>
     private HeldFile OpenHeld(SqliteDatabase database, SpoolIndex index, bool isNew)
     {
         var isUnindexed = isNew && HeldFile.HasContent(options.Directory);
@@ -115,8 +115,8 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         return files;
     }
 
-    /// <summary>The salt that the segments state, for an index that has to be created again;
-    /// otherwise a new one.</summary>
+    /// <summary>Reads the checksum salt from the segment headers, for rebuilding the index. Returns a new random salt
+    /// if no header is readable.</summary>
     private uint SaltOf(List<Segment> files)
     {
         Span<byte> header = stackalloc byte[SegmentFormat.FileHeaderBytes];
@@ -129,7 +129,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         return (uint)random.NextInt64(1L << 32);
     }
 
-    /// <returns>False when it is too short, or the disk cannot read it.</returns>
+    /// <returns>False if the file is too short or unreadable.</returns>
     private static bool TryReadHeader(string path, Span<byte> header)
     {
         try

@@ -8,7 +8,8 @@ internal static class SpoolSchema
 {
     public const string FileName = "spool.db";
 
-    // What the disk lost is a dead letter like others: it is shown, counted and discarded with them.
+    // Migration: fragments that the disk lost become dead letters, so that they are shown, counted and discarded in the
+    // same way.
     private const string LostBecomeLetters =
         """
         INSERT INTO dead_letters
@@ -18,8 +19,9 @@ internal static class SpoolSchema
         DROP TABLE lost_fragments;
         """;
 
-    // The first files had a position for each inode, without the times and the state that came later. They are parted
-    // by spaces, and a, b and c are the lengths of the second, third and fourth field: device, inode, birth.
+    // Migration: layout 1 stored a file position per inode, without the times and the state of later layouts. The
+    // fields of a context are separated by spaces. a, b and c are the lengths of the second, third and fourth fields:
+    // device, inode and birth time.
     private const string FilesGetSequences =
         """
         UPDATE positions SET
@@ -43,7 +45,7 @@ internal static class SpoolSchema
             PRIMARY KEY (account, destination, tenant, outcome)) WITHOUT ROWID;
         """;
 
-    // What was stored before the ledger existed has no account: 0.
+    // Migration: rows that were stored before the ledger existed get account 0, which means no account.
     private const string LedgerBegins =
         $"""
         {LedgerTables}
@@ -116,8 +118,9 @@ internal static class SpoolSchema
 
     /// <summary>Prepares the connection. It creates the tables of a new file, which counts as new until
     /// <see cref="Finish"/>, and upgrades an older file.</summary>
-    /// <param name="versionBefore">Version that the file had; 0: it is new.</param>
-    /// <returns>False when an earlier process started the file and did not finish it: it has to be deleted.</returns>
+    /// <param name="versionBefore">The version that the file had; 0 if the file is new.</param>
+    /// <returns>False if an earlier process created the file and did not finish it. The caller must then delete the
+    /// file.</returns>
     /// <exception cref="SpoolException">A newer build made the file, or it belongs to another program.</exception>
     /// <exception cref="DatabaseException">The file is damaged or the disk failed.</exception>
     public static bool TryPrepare(SqliteDatabase database, uint saltOfNew, out long versionBefore)
@@ -138,7 +141,8 @@ internal static class SpoolSchema
         return true;
     }
 
-    /// <summary>The new file now contains everything from the segments. The next start may rely on it.</summary>
+    /// <summary>Marks a new index as complete, once it has been rebuilt from the segments. Later starts may then rely
+    /// on it.</summary>
     public static void Finish(SqliteDatabase database) => database.Execute($"PRAGMA user_version = {Layout.Version}");
 
     /// <summary>Checks the file's structure, and that its rows refer to each other correctly.</summary>

@@ -17,7 +17,7 @@ internal sealed class SqliteDatabase : IDisposable
     private SqliteDatabase(sqlite3 handle) => _handle = handle;
 
     /// <summary>Opens or creates the file. Only its owner can read it.</summary>
-    /// <exception cref="IOException">It cannot be opened.</exception>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
     public static SqliteDatabase Open(string path)
     {
         if (!File.Exists(path)) MakeEmpty(path);
@@ -25,8 +25,9 @@ internal sealed class SqliteDatabase : IDisposable
     }
 
     /// <summary>Opens a file that may be damaged, and changes neither the file nor its log.</summary>
-    /// <param name="readsLog">False reads the file as its last checkpoint has left it.</param>
-    /// <exception cref="IOException">It cannot be opened.</exception>
+    /// <param name="readsLog">If false, the write-ahead log is ignored, and the file is read as of its last
+    /// checkpoint.</param>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
     public static SqliteDatabase OpenToInspect(string path, bool readsLog)
     {
         var escaped = string.Join('/', Path.GetFullPath(path).Split('/').Select(Uri.EscapeDataString));
@@ -65,7 +66,7 @@ internal sealed class SqliteDatabase : IDisposable
     }
 
     /// <inheritdoc cref="SqliteNative.SetChunkSize" path="/summary"/>
-    /// <exception cref="DatabaseException">SQLite refuses.</exception>
+    /// <exception cref="DatabaseException">SQLite rejected the call.</exception>
     internal void SetChunkSize(int bytes) => Check(SqliteNative.SetChunkSize(_handle, bytes));
 
     /// <summary>Copies the whole log into the database. The next transaction then starts the log from its beginning
@@ -99,7 +100,7 @@ internal sealed class SqliteDatabase : IDisposable
         return statement.Step() ? statement.Long(0) : 0;
     }
 
-    /// <summary>Runs a query for one text; "" when there is no row.</summary>
+    /// <summary>Runs a query for one string; returns "" if there is no row.</summary>
     public string Text(string sql)
     {
         using var statement = Compile(sql);
@@ -120,10 +121,12 @@ internal sealed class SqliteDatabase : IDisposable
     /// <summary>Rows that the last statement inserted, changed or deleted.</summary>
     public int Changes => raw.sqlite3_changes(_handle);
 
-    /// <summary>False when SQLite rolled back by itself, as it does on a full disk.</summary>
+    /// <summary>Whether a transaction is open. False after SQLite has rolled back by itself, as it does on a full
+    /// disk.</summary>
     public bool IsInTransaction => raw.sqlite3_get_autocommit(_handle) == 0;
 
-    /// <summary>SQLite opens a file for reading if it may not write to it.</summary>
+    /// <summary>Whether the connection is read-only. SQLite falls back to that if it may not write to the
+    /// file.</summary>
     public bool IsReadOnly => raw.sqlite3_db_readonly(_handle, "main") == 1;
 
     /// <summary>The row id of the last insert.</summary>
@@ -138,7 +141,7 @@ internal sealed class SqliteDatabase : IDisposable
         Close(endsLog: false);
     }
 
-    /// <summary>Close the connection with the reserve last.</summary>
+    /// <summary>Closes the connection. The connection that has the reserve must be closed last.</summary>
     private void Close(bool endsLog)
     {
         foreach (var statement in _statements) statement.Dispose();
@@ -158,7 +161,7 @@ internal sealed class SqliteDatabase : IDisposable
         }
         catch (DatabaseException)
         {
-            return false; // the next start copies it
+            return false; // the next start checkpoints the log
         }
     }
 
@@ -170,7 +173,7 @@ internal sealed class SqliteDatabase : IDisposable
         }
         catch (IOException)
         {
-            // It says the same as the database.
+            // Harmless: the log has been checkpointed, so its content matches the database.
         }
     }
 

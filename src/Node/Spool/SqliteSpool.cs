@@ -4,10 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>
-/// The spool on disk. Bodies are in append-only segment files. SQLite has the index: which lane needs which fragment,
-/// the positions of the sources, and the dead letters.
-/// </summary>
+/// <summary>The spool on disk. Fragment bodies are in append-only segment files. SQLite has the index: which lane needs
+/// which fragment, the positions of the sources, and the dead letters.</summary>
 /// <remarks>
 /// A commit writes the bodies, syncs the segment, and then commits the index. So a row never points at bytes that may
 /// be lost. Acknowledgements alone are not synced: if a power failure loses one, the same bytes are sent again.
@@ -17,7 +15,7 @@ namespace Weir.Node.Spool;
 /// <seealso href="docs/decisions/0003-spool-segments-and-sqlite.md"/>
 public sealed class SqliteSpool : ISpool
 {
-    // Bodies that a transaction for sending dead letters again keeps in memory.
+    // The limit on the bodies held in memory by one transaction that resends dead letters.
     private const long ResendBytesMax = 4L << 20;
 
     private readonly Lock _writing = new();
@@ -66,8 +64,8 @@ public sealed class SqliteSpool : ISpool
 
     /// <summary>Opens or creates a spool and repairs it. It reads and writes files on the calling thread.</summary>
     /// <param name="random">Creates the salt of a new spool's checksums.</param>
-    /// <param name="disk">Null: the real disk.</param>
-    /// <exception cref="SpoolException">Another process uses it, or a newer build made it.</exception>
+    /// <param name="disk">The disk to use in tests; null for the real disk.</param>
+    /// <exception cref="SpoolException">Another process uses the spool, or a newer build made it.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public static SqliteSpool Open(
         SpoolOptions options, SpoolEvents events, TimeProvider time, Random random, SegmentDisk? disk = null)
@@ -102,8 +100,7 @@ public sealed class SqliteSpool : ISpool
         }
         catch (IOException fault)
         {
-            // The push has to go out anyway. Without the note, a process that is killed now sends it
-            // again without asking.
+            // Send the push anyway. Without the mark, a restart after a kill resends it with no duplicate check.
             _events.NoteFailed(fault.Message);
         }
     }
@@ -140,7 +137,7 @@ public sealed class SqliteSpool : ISpool
         long afterId, int countMax, CancellationToken cancel) =>
         new(Task.Run(() => _parts.Reader.ListLetters(afterId, countMax), cancel));
 
-    /// <exception cref="SpoolFullException">There was no room for everything. What found room is stored.</exception>
+    /// <exception cref="SpoolFullException">Not all letters fit. Those that fit have been queued.</exception>
     public ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel) =>
         new(Task.Run(() => Resend(ids, cancel), cancel));
 
@@ -175,7 +172,7 @@ public sealed class SqliteSpool : ISpool
     {
         _parts.Held.Write(transaction);
         Place(transaction.Fragments);
-        // When an acknowledgement is lost together with its dead letter, nothing is lost: the endpoint is asked again.
+        // Acknowledgements and dead letters need no sync: if they are lost, the fragment is simply sent again.
         var durable = transaction.Fragments.Count + lettersRemoved.Count > 0
             || transaction.Positions.Count + transaction.Forgotten.Count > 0;
         var change = WriteIndex(transaction, lettersRemoved, durable);
@@ -185,7 +182,7 @@ public sealed class SqliteSpool : ISpool
                     change.DiscardedLetters, change.DiscardedEntries,
                     "dead letters reached their size limit: removed the oldest from the tenant with the most");
         if (transaction.Fragments.Count > 0) _isDiskFull = false;
-        // On a full disk it frees everything that it can, also what otherwise waits until a whole segment is free.
+        // On a full disk, free all possible space now, without waiting until a whole segment's worth is free.
         var isDue = _parts.Segments.HasIdle() || (durable && _parts.Holes.IsDue);
         if (isDue || (_isDiskFull && CanFree)) FreeSpace(durable);
         _parts.Reserve.Keep();
@@ -225,7 +222,7 @@ public sealed class SqliteSpool : ISpool
     /// <exception cref="SpoolFullException">There is no room.</exception>
     private void MakeRoom(long bytes)
     {
-        // Writing until a full disk refuses would take space that other programs need.
+        // Check first: writing until the disk rejects the write would use space that other programs need.
         if (_isDiskFull && DiskFree is var free && free < bytes)
             throw new SpoolFullException(SpoolLimit.Disk, Usage, free);
         if (Usage.Bytes + bytes <= _parts.Budget.BytesMax) return;
@@ -282,7 +279,7 @@ public sealed class SqliteSpool : ISpool
             var found = _parts.Reader.ReadBodies(rows, lost);
             if (lost.Count > 0) MoveOut(lost);
             if (found.Count > 0) return found;
-            afterId = lost[^1].Id; // an empty answer would mean that the lane needs nothing
+            afterId = lost[^1].Id; // an empty result would mean that the lane has no backlog
             lost.Clear();
         }
     }
@@ -332,7 +329,7 @@ public sealed class SqliteSpool : ISpool
             foreach (var (lane, mark) in lanes.Zip(marks)) NoteSending(lane, mark);
         }
 
-        // A mark below all fragments of its lane says nothing, but would put older fragments in doubt.
+        // A mark below all fragments of its lane is stale, and would wrongly put older fragments in doubt.
         long GetMark(LaneKey key) => _parts.Index.Find(key) is { Fragments: > 0 } lane
             && _parts.Marks.Of(lane.Id) is var mark && mark >= _parts.Reader.SpanOf(lane).FirstId ? mark : 0;
     }
@@ -382,7 +379,7 @@ public sealed class SqliteSpool : ISpool
 
     private void Close()
     {
-        _parts.Ledger.Dispose(); // it waits for a read, which may need the lock
+        _parts.Ledger.Dispose(); // outside the lock: it waits for a read that may need the lock
         lock (_writing)
         {
             if (_disposed) return;

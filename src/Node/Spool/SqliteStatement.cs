@@ -5,7 +5,7 @@ namespace Weir.Node.Spool;
 /// <summary>A prepared statement: bind, step, read, reset, and use it again.</summary>
 internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt statement) : IDisposable
 {
-    /// <param name="index">From 1.</param>
+    /// <param name="index">The parameter's index, starting at 1.</param>
     public SqliteStatement Bind(int index, long value)
     {
         database.Check(raw.sqlite3_bind_int64(statement, index, value));
@@ -18,7 +18,7 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt stat
         return this;
     }
 
-    /// <summary>SQLite copies the bytes.</summary>
+    /// <summary>Binds a blob. SQLite copies the bytes.</summary>
     public SqliteStatement Bind(int index, ReadOnlySpan<byte> value)
     {
         // An empty span is a null pointer, and SQLite would store NULL.
@@ -50,7 +50,7 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt stat
     /// <summary>Ends a query before its last row. An open query would keep its snapshot.</summary>
     public void Reset() => _ = raw.sqlite3_reset(statement);
 
-    /// <param name="column">From 0.</param>
+    /// <param name="column">The column's index, starting at 0.</param>
     public long Long(int column) => raw.sqlite3_column_int64(statement, column);
 
     public int Int(int column) => raw.sqlite3_column_int(statement, column);
@@ -61,7 +61,7 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt stat
 
     public byte[] Blob(int column) => raw.sqlite3_column_blob(statement, column).ToArray();
 
-    /// <summary>Without a copy: it is valid until the next step or reset.</summary>
+    /// <summary>Returns a blob without copying it. The span is valid until the next step or reset.</summary>
     public ReadOnlySpan<byte> Bytes(int column) => raw.sqlite3_column_blob(statement, column);
 
     public void Dispose() => statement.manual_close();

@@ -2,7 +2,7 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Spool;
 
-/// <summary>The spool of a node that does not run.</summary>
+/// <summary>Gives access to the spool of a node that is not running.</summary>
 internal sealed class StoppedSpool : IDisposable
 {
     private readonly FileStream _lock;
@@ -12,7 +12,7 @@ internal sealed class StoppedSpool : IDisposable
 
     public static bool Exists(string directory) => File.Exists(Path.Combine(directory, SpoolSchema.FileName));
 
-    /// <exception cref="IOException">There is no spool, or a running node has it.</exception>
+    /// <exception cref="IOException">The directory has no spool, or a running node is using it.</exception>
     public static StoppedSpool Open(string directory)
     {
         if (!Exists(directory))
@@ -30,7 +30,7 @@ internal sealed class StoppedSpool : IDisposable
         }
     }
 
-    /// <summary>Lines that an endpoint has not taken yet, including held ones.</summary>
+    /// <summary>The number of lines that an endpoint has not accepted yet, including lines that stages hold.</summary>
     public long Waiting => _database.Number("SELECT total(entries) FROM fragments WHERE owed > 0") + Held;
 
     public long DeadLetters => _database.Number("SELECT count(*) FROM dead_letters");
@@ -39,7 +39,8 @@ internal sealed class StoppedSpool : IDisposable
     public long Held => _database.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'held'") == 0
         ? 0 : _database.Number("SELECT count(*) FROM held");
 
-    /// <summary>An entry that waits for several endpoints of a destination counts once.</summary>
+    /// <summary>Counts the backlog's entries by destination. An entry that several endpoints need counts
+    /// once.</summary>
     public Dictionary<string, long> CountWaitingByDestination()
     {
         using var rows = _database.Query(
@@ -59,7 +60,7 @@ internal sealed class StoppedSpool : IDisposable
         return positions;
     }
 
-    /// <summary>Lets the node read these sources as if it never had.</summary>
+    /// <summary>Deletes the positions of these sources, so that the node treats them as never read.</summary>
     public void Forget(IEnumerable<SourceKey> sources)
     {
         _database.Execute("BEGIN");

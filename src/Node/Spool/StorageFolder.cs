@@ -5,15 +5,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>The folder of <c>--storage.path</c>. It holds lines that only the user who runs weir may have been allowed
-/// to read, so it is that user's alone. Where root gives it to a group, as Kubernetes does with <c>fsGroup</c>, what
-/// Weir keeps in it is.</summary>
+/// <summary>Prepares the folder of <c>--storage.path</c>. It holds lines that other users may not be allowed to read,
+/// so only weir's user gets access. If root owns the folder and shares it with a group, as Kubernetes does with
+/// <c>fsGroup</c>, only Weir's files in it are made private.</summary>
 internal static partial class StorageFolder
 {
-    /// <summary>Where a node stores unless it is told.</summary>
+    /// <summary>The default of <c>--storage.path</c>.</summary>
     public const string Default = "data-weir/";
 
-    /// <summary>Where the packaged service stores. After a move to another disk, it is a link.</summary>
+    /// <summary>The storage path of the packaged service. After a move to another disk, it is a symbolic
+    /// link.</summary>
     public const string OfService = "/var/lib/weir";
 
     private const string Part = "node";
@@ -29,23 +30,23 @@ internal static partial class StorageFolder
     private const UnixFileMode Others = OthersWrite | UnixFileMode.GroupRead | UnixFileMode.GroupExecute
         | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
-    /// <summary>The last good configuration of a server.</summary>
+    /// <summary>The name of the copy of the last valid configuration that was fetched from a server.</summary>
     public const string CopyOfRemote = "remote-configuration";
 
-    /// <summary>The last good configurations of <c>remotecfg</c>.</summary>
+    /// <summary>The name under which the last valid configurations of <c>remotecfg</c> are stored.</summary>
     public const string Served = "remotecfg";
 
-    /// <summary>Names the system log that the built-in configuration collects.</summary>
+    /// <summary>The file that records which system log the built-in configuration collects.</summary>
     public const string SystemLog = "system-log";
 
-    /// <summary>Exists once the built-in configuration has collected that system log.</summary>
+    /// <summary>A marker file that exists once the built-in configuration has collected its system log.</summary>
     public const string SystemLogCollected = "system-log-collected";
 
     private const string VolumesOwn = "lost+found"; // at the root of a volume
 
     private const string Spool = "spool";
 
-    /// <summary>The entries that are Weir's. The folder may have others.</summary>
+    /// <summary>The names of Weir's own files and folders. The storage folder may also contain others.</summary>
     public static readonly IReadOnlyList<string> Kept =
     [
         Spool, "store.db", "store.db-wal", "store.db-shm", "store.db-index", "store.db-index-wal",
@@ -55,11 +56,13 @@ internal static partial class StorageFolder
         Cluster.Enrolment.Membership.FolderName,
     ];
 
-    /// <summary>What the process makes from here on is closed to other users.</summary>
+    /// <summary>Sets the umask to 077, so that other users cannot access files that the process creates from now
+    /// on.</summary>
     public static void CloseWhatIsMade() => _ = SetMask(OthersBits);
 
-    /// <summary>Makes the folder, or closes one that is there to others.</summary>
-    /// <exception cref="IOException">It cannot be made, is another user's, or cannot be closed.</exception>
+    /// <summary>Creates the storage folder, or removes other users' access to an existing one.</summary>
+    /// <exception cref="IOException">The folder cannot be created, belongs to another user, or cannot be made
+    /// private.</exception>
     public static void Prepare(string path, ProcessLog log)
     {
         Create(path);
@@ -90,21 +93,23 @@ internal static partial class StorageFolder
         }
     }
 
-    /// <summary>The store is optional, so a file of it that Weir cannot write to must not stop the start.</summary>
+    /// <summary>Lists Weir's existing entries in the folder. Store files that are not writable are skipped, because the
+    /// store is optional and must not prevent the start.</summary>
     private static IEnumerable<string> ListUsed(string path) => Kept.Select(name => Path.Combine(path, name))
         .Where(kept => Path.Exists(kept) && !(IsOfStore(kept) && Access(kept, Write) != 0));
 
     private static bool IsOfStore(string path) =>
         Path.GetFileName(path).StartsWith("store.db", StringComparison.Ordinal);
 
-    /// <summary>Whether it holds more than weir's files.</summary>
+    /// <summary>Whether the folder contains entries that are not Weir's.</summary>
     private static bool IsShared(string path) => Directory.EnumerateFileSystemEntries(path)
         .Any(entry => Path.GetFileName(entry) is var name && name != VolumesOwn && !Kept.Contains(name));
 
     private static bool IsLentByRoot(string path) =>
         LibC.EffectiveUser() != Root && OwnerOf(path) == Root && Access(path, ReadWriteSearch) == 0;
 
-    /// <summary>Only root can close it, and root has chosen who may write there.</summary>
+    /// <summary>Checks a folder that belongs to root, and leaves its permissions unchanged: only root can restrict
+    /// them, and root has chosen who may write there.</summary>
     private static void UseAsItIs(string path, ProcessLog log)
     {
         var mode = File.GetUnixFileMode(path);
@@ -124,7 +129,7 @@ internal static partial class StorageFolder
     {
         var (owner, user) = (OwnerOf(path), LibC.EffectiveUser());
         if (owner == user) return;
-        if (user == Root) SpoolLock.Check(Path.Combine(path, Spool)); // a node that runs there must keep its folder
+        if (user == Root) SpoolLock.Check(Path.Combine(path, Spool)); // do not take the folder from a running node
         if (user == Root && !IsShared(path) && ChangeOwner(path, user, uint.MaxValue) == 0)
         {
             log.Write(LogSeverity.Warn, Part,
@@ -133,7 +138,7 @@ internal static partial class StorageFolder
             return;
         }
 
-        // Another folder would leave behind what waits in this one, and a new one needs the right to make it.
+        // Suggest a subfolder only if that abandons no backlog, and this user may create it.
         var isNew = Access(path, ReadWriteSearch) == 0 && !HasSpool(path);
         throw OfAnotherUser($"the storage path {path}", owner, $"chown -R {user} {path}",
             isNew ? $", or specify a subfolder for Weir to create (--storage.path={Inside(path)})" : "");
