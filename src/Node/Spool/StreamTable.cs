@@ -7,22 +7,23 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>Counts of entries by stream and hour, for audits. A part of the index's transactions.</summary>
-/// <remarks>A transaction writes its counts as one row, however many streams it has. Now and then these rows are added
-/// to those of the hours.</remarks>
+/// <summary>Counts entries by stream and hour, for audits. It is written in the index's transactions.</summary>
+/// <remarks>A transaction writes its counts as one row, however many streams it has. After <see cref="ChangesMax"/>
+/// transactions, these rows are merged into the hourly rows.</remarks>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 internal sealed class StreamTable
 {
-    /// <summary>Streams that are counted each: some 2 MB of names. Those that were used last stay.</summary>
+    /// <summary>The most streams that are counted individually, which is about 2 MB of labels. The most recently used
+    /// streams are kept.</summary>
     public const int StreamsMax = 5000;
 
-    /// <summary>Rows from which on the oldest hours go: some 15 MB.</summary>
+    /// <summary>Above this many rows (about 15 MB), the oldest hours are removed.</summary>
     public const int RowsMax = 500_000;
 
-    /// <summary>The stream of which the rest is counted.</summary>
+    /// <summary>The id of the pseudo-stream that collects all entries that are not counted individually.</summary>
     public const int Others = 0;
 
-    /// <summary>Transactions after which their counts are added up.</summary>
+    /// <summary>The number of transactions after which their counts are merged into the hourly rows.</summary>
     public const int ChangesMax = 256;
 
     private const int Unknown = -1;
@@ -34,12 +35,12 @@ internal sealed class StreamTable
     private readonly SqliteStatement _add;
     private readonly Dictionary<(string Destination, string Tenant, LabelSet Labels), int> _streams = [];
 
-    /// <summary>Checksums of the labels of all streams that have a row, and of some that had one: what is not here
-    /// needs no query.</summary>
+    /// <summary>Label checksums of all streams that have a row, and of some deleted ones. A stream whose checksum is
+    /// missing here needs no query.</summary>
     private readonly HashSet<uint> _stored = [];
-    private readonly Dictionary<StreamHour, (long Entries, long Hash)> _pending = []; // committed, to be added up
-    private readonly Dictionary<StreamHour, (long Entries, long Hash)> _current = []; // of the transaction
-    private long _rows = Unknown; // of streams
+    private readonly Dictionary<StreamHour, (long Entries, long Hash)> _pending = []; // committed, not merged yet
+    private readonly Dictionary<StreamHour, (long Entries, long Hash)> _current = []; // not committed yet
+    private long _rows = Unknown; // the number of rows in the streams table
     private int _changes;
     private bool _isAddedUp;
 
@@ -90,7 +91,7 @@ internal sealed class StreamTable
         foreach (var count in counts) Sum(_current, new StreamHour(Others, count.Hour), (count.Entries, 0));
     }
 
-    /// <summary>Writes what was counted, before the transaction is committed.</summary>
+    /// <summary>Writes the counts of the current transaction, before it is committed.</summary>
     /// <param name="now">The hour of the transaction.</param>
     public void Write(long now)
     {
@@ -119,7 +120,7 @@ internal sealed class StreamTable
         _current.Clear();
     }
 
-    /// <summary>The transaction failed.</summary>
+    /// <summary>Drops the pending counts and cached ids after a failed transaction.</summary>
     public void Forget()
     {
         Late.Forget();
@@ -174,8 +175,8 @@ internal sealed class StreamTable
         for (_rows = 0; row.Step(); _rows++) _stored.Add(Crc32C.Of(row.Blob(0)));
     }
 
-    /// <summary>Hours go whole, oldest first; then streams without an hour, and, where there are still too many, those
-    /// that have been silent for longest.</summary>
+    /// <summary>Removes whole hours, oldest first, and then streams that have no hour left. If there are still too many
+    /// streams, removes those that have been idle longest.</summary>
     private void Prune(long hour)
     {
         Late.Prune();
@@ -207,7 +208,8 @@ internal sealed class StreamTable
         _rows = Unknown;
     }
 
-    /// <summary>Keeps only the number of these entries, so that an audit reports them as not compared.</summary>
+    /// <summary>Moves the counts of the rows that match the condition to <see cref="Others"/>, so that an audit reports
+    /// these entries as not compared.</summary>
     /// <param name="hour">Later hours count as this one, which bounds the rows that remain.</param>
     private void MoveToOthers(string condition, long hour) => _database.Execute(
         $"""
@@ -218,10 +220,10 @@ internal sealed class StreamTable
         """);
 }
 
-/// <param name="Stream">Its id.</param>
+/// <param name="Stream">The stream's id in the streams table.</param>
 internal readonly record struct StreamHour(int Stream, int Hour);
 
-/// <summary>The counts of one transaction as they are stored.</summary>
+/// <summary>The binary format in which the stream counts of one transaction are stored.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class StreamChange
 {
@@ -243,7 +245,7 @@ internal static class StreamChange
         return bytes;
     }
 
-    /// <param name="changes">How many transactions there are.</param>
+    /// <param name="changes">The number of stored transactions.</param>
     public static IReadOnlyList<(StreamHour At, (long Entries, long Hash) Count)> ReadAll(
         SqliteDatabase database, out int changes)
     {

@@ -16,7 +16,7 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
         .SelectMany(node => node.Streams.Select(stream => (Node: node, Stream: stream)))
         .ToLookup(one => (one.Stream.Destination, one.Stream.Tenant, one.Stream.Labels));
 
-    /// <returns>The result without the doubtful lines, and a message for each reason of doubt.</returns>
+    /// <returns>The result without the lines in doubt, and one message for each reason for doubt.</returns>
     public (AuditResult Result, IReadOnlyList<string> Unknown) Separate(AuditResult result, EndpointCoverage coverage)
     {
         var (findings, lines) = (new List<AuditFinding>(), result.Lines);
@@ -55,7 +55,7 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
             }
         }
 
-        // A known change explains more than a query that has failed.
+        // This comes last, because a known configuration change is a better explanation than a failed query.
         if (finding.IsFormerTenantUnread) yield return (FormerTenantUnread, finding.Lacking);
     }
 }

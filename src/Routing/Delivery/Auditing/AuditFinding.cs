@@ -2,12 +2,12 @@ using System.Text.Json.Serialization;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>A stream and an hour of which an endpoint has not what it was sent.</summary>
-/// <param name="Labels">As Loki writes them.</param>
-/// <param name="Hour">Its beginning.</param>
-/// <param name="Sent">Lines, as they were counted when they were stored.</param>
+/// <summary>One stream and hour in which the lines at an endpoint differ from the lines that were sent to it.</summary>
+/// <param name="Labels">The stream's labels, in Loki's format.</param>
+/// <param name="Hour">The start of the hour.</param>
+/// <param name="Sent">The number of lines, as counted when they were stored in the spool.</param>
 /// <param name="Lacking">Lines that the endpoint does not have.</param>
-/// <param name="Doubled">Lines that it has once more than it should.</param>
+/// <param name="Doubled">The number of duplicate lines at the endpoint.</param>
 public sealed record AuditFinding(
     string Destination, string Endpoint, string Tenant, string Labels, DateTimeOffset Hour, long Sent, long Lacking,
     long Doubled)
@@ -16,8 +16,8 @@ public sealed record AuditFinding(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? EndpointName { get; init; }
 
-    /// <summary>The names of the destination's other endpoints, whose dead letters do not explain the lacking lines.
-    /// </summary>
+    /// <summary>The names of the destination's other endpoints. Their dead letters do not explain the lines that are
+    /// missing at this endpoint.</summary>
     internal IReadOnlyList<string> OtherEndpoints { get; init; } = [];
 
     /// <inheritdoc cref="AuditedHour.Keys"/>
@@ -30,18 +30,19 @@ public sealed record AuditFinding(
     internal DateTimeOffset? HiddenUntil { get; init; }
 }
 
-/// <summary>What came of asking one endpoint for the streams of a tenant.</summary>
-/// <param name="Lines">Those that were compared.</param>
-/// <param name="Problem">Why not all could be; "" where they were. Never a secret.</param>
+/// <summary>The result of auditing the streams of one tenant at one endpoint.</summary>
+/// <param name="Lines">The number of lines that were compared.</param>
+/// <param name="Problem">Why some lines could not be compared; empty if all were. It never contains a secret.</param>
 public sealed record AuditResult(IReadOnlyList<AuditFinding> Findings, long Lines, string Problem)
 {
     /// <summary>Lines that were not compared, because the audit's time ran out.</summary>
     internal long OverdueLines { get; init; }
 
-    /// <summary>Lines that have passed by their count, without a comparison of their timestamps.</summary>
+    /// <summary>Lines whose count matched, and whose timestamps were not compared.</summary>
     internal long CountedLines { get; init; }
 
-    /// <summary>Lines that were not compared, because they cannot be told from those that were read later.</summary>
+    /// <summary>Lines that were not compared, because they cannot be distinguished from lines that were read
+    /// later.</summary>
     internal long OpenLines { get; init; }
 
     /// <summary>Lines that were not compared, because departed hosts seem to have sent to the same streams.</summary>

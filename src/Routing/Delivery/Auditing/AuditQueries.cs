@@ -3,20 +3,21 @@ namespace Weir.Routing.Delivery.Auditing;
 /// <summary>Runs the queries of one audit in parallel until its deadline, and counts them. Thread-safe.</summary>
 internal sealed class AuditQueries(CancellationToken deadline) : IDisposable
 {
-    /// <summary>Over all endpoints and tenants. A single Loki runs four queries at a time by default, and the others
-    /// cover the round trip.</summary>
+    /// <summary>The limit on concurrent queries, across all endpoints and tenants. A single Loki runs four queries at a
+    /// time by default, and the other four hide the round-trip time.</summary>
     public const int ParallelMax = 8;
 
     private readonly SemaphoreSlim _slots = new(ParallelMax);
     private int _planned;
     private int _done;
 
-    /// <summary>It grows when counts differ, because those hours are read.</summary>
+    /// <summary>The number of queries planned so far. It grows when counts differ, because the lines of those hours are
+    /// then read.</summary>
     public int Planned => Volatile.Read(ref _planned);
 
     public int Done => Volatile.Read(ref _done);
 
-    /// <returns>False if the deadline has passed before all were done.</returns>
+    /// <returns>False if the deadline passed before all queries had finished.</returns>
     public async Task<bool> TryRunAsync<T>(
         IReadOnlyList<T> items, Func<T, CancellationToken, ValueTask> query, CancellationToken cancel)
     {

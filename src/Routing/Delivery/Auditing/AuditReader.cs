@@ -8,17 +8,18 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>Asks one endpoint for the counts and lines of one tenant. Thread-safe.</summary>
-/// <param name="tenant">As the lines name it; "": the endpoint's own.</param>
+/// <param name="tenant">The tenant of the lines; empty for the endpoint's default tenant.</param>
 internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
 {
-    /// <summary>Streams in one query: Loki answers 500 series by default.</summary>
+    /// <summary>The most streams in one query. By default, Loki returns at most 500 series.</summary>
     private const int StreamsMax = 100;
 
-    /// <summary>Hours from the first to the last of one query: Loki refuses more than 30 days and an hour by
-    /// default.</summary>
+    /// <summary>The longest time range of one query. By default, Loki rejects ranges above 30 days and an
+    /// hour.</summary>
     private const int HoursMax = 30 * 24;
 
-    /// <summary>Lines of a page; Loki allows 5,000 by default, and some are told to allow less.</summary>
+    /// <summary>Lines per page. Loki allows 5,000 by default, but some servers are configured with a lower
+    /// limit.</summary>
     private const int PageLines = 1000;
 
     private const int AnswerBytesMax = 64 * 1024 * 1024;
@@ -28,7 +29,8 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
     private volatile bool _showsAllStored;
     private volatile string _problem = "";
 
-    /// <summary>The endpoint hides no old lines.</summary>
+    /// <summary>Whether the endpoint's queries return all stored lines at once, even those with old
+    /// timestamps.</summary>
     public bool ShowsAllStored => _showsAllStored;
 
     /// <summary>Why a query has failed; "" if none has.</summary>
@@ -50,7 +52,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
         }
     }
 
-    /// <returns>The lines of each hour; no hour if this query or an earlier one has failed.</returns>
+    /// <returns>The line count of each hour; empty if this query or an earlier one has failed.</returns>
     public async ValueTask<Dictionary<HourKey, long>> CountAsync(CountQuery query, CancellationToken cancel)
     {
         if (_problem.Length > 0) return [];
@@ -75,8 +77,8 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
             string.Join('\n', names.Select(name => labels.GetValueOrDefault(name, "")));
     }
 
-    /// <summary>Counts from the start of the hour.</summary>
-    /// <param name="until">A whole second.</param>
+    /// <summary>Counts a stream's lines from the start of the hour up to <paramref name="until"/>.</summary>
+    /// <param name="until">Unix nanoseconds, at a whole second.</param>
     /// <returns>Null if the query has failed.</returns>
     public async ValueTask<long?> CountUntilAsync(AuditedHour hour, long until, CancellationToken cancel)
     {
@@ -87,10 +89,13 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
         return series?.Sum(found => found.Values.GetValueOrDefault(until / UnixNanoseconds.PerSecond));
     }
 
-    /// <summary>Reads the lines page by page. Of duplicates, an endpoint shows one.</summary>
-    /// <param name="stored">Empty, or with the count of the head, which is then not read.</param>
-    /// <param name="isGrowing">Lines beyond every window are not read.</param>
-    /// <param name="formerTenants">Read besides the current one.</param>
+    /// <summary>Reads the lines of an hour page by page. The endpoint returns only one copy of a duplicated
+    /// line.</summary>
+    /// <param name="stored">The initial sums: empty, or with the count of <see cref="SentHour.Head"/>, whose lines are
+    /// then not read.</param>
+    /// <param name="isGrowing">True if the hour still receives lines. Reading then stops once all comparison windows
+    /// are complete.</param>
+    /// <param name="formerTenants">Tenants that are read in addition to the current one.</param>
     /// <returns>Null if the lines cannot all be read.</returns>
     public async ValueTask<StoredHour?> ReadAsync(
         AuditedHour hour, StoredHour stored, bool isGrowing, IReadOnlyList<string> formerTenants,
@@ -113,7 +118,8 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
                 foreach (var line in ListLines(hour.Stream.Names, page)) lines.TryAdd(line, tenantId == _tenant);
             }
 
-            // The last instant of a full page can have more lines, so a page of one instant cannot be passed.
+            // The next page starts at this page's last timestamp, so paging cannot advance if a full page has only one
+            // timestamp.
             if (until <= from) return null;
             foreach (var (line, isCurrent) in lines.OrderBy(pair => pair.Key.Timestamp))
                 if (line.Timestamp < until) stored = stored.Add(line.Timestamp, line.IsOwn, isCurrent);
@@ -142,7 +148,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
     private static string Select(AuditedHour hour) =>
         hour.Stream.Narrow(StreamSelectors.Of([hour.Stream.Names])[0].Selector);
 
-    /// <summary>The hours that there is something of, in as few queries as an endpoint takes.</summary>
+    /// <summary>Groups hours into as few time ranges as Loki's limit on the query length allows.</summary>
     private static IEnumerable<(int First, int Last)> SpansOf(IEnumerable<int> hours)
     {
         var (first, last) = (-1, -1);
@@ -199,6 +205,6 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
 
     public sealed record CountQuery(string Selector, int From, int To, List<AuditedHour> Hours);
 
-    /// <param name="Content">A hash of its text and metadata.</param>
+    /// <param name="Content">A hash of the line's text, labels and structured metadata.</param>
     private readonly record struct ShownLine(long Timestamp, ulong Content, bool IsOwn);
 }

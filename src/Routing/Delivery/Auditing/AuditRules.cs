@@ -7,24 +7,25 @@ internal enum HourOutcome : byte
 
     Shortfall,
 
-    /// <summary>It has more lines than were sent, and they can hide a loss.</summary>
+    /// <summary>The endpoint has more lines than were sent, which can hide a loss.</summary>
     Surplus,
 
-    /// <summary>It has enough lines, but with other timestamps or further labels.</summary>
+    /// <summary>The endpoint has enough lines, but with other timestamps or additional labels.</summary>
     Altered,
 
-    /// <summary>The counted lines cannot be told from those that were read later.</summary>
+    /// <summary>The counted lines cannot be distinguished from lines that were read later.</summary>
     Open,
 }
 
-/// <param name="Lines">Those that are equal, lacking, in surplus or altered.</param>
+/// <param name="Lines">The number of lines that are equal, missing, surplus or altered, depending on the
+/// outcome.</param>
 internal readonly record struct HourVerdict(HourOutcome Outcome, long Lines)
 {
-    /// <summary>Proven duplicates: the endpoint has counted more lines than it showed afterwards.</summary>
+    /// <summary>Proven duplicates: the endpoint counted more lines than it returned afterwards.</summary>
     public long Doubled { get; init; }
 
-    /// <summary>A count exceeds the lines that were read before it. Those are duplicates, or have just arrived.
-    /// </summary>
+    /// <summary>The endpoint's count exceeds the lines that were read just before. The extra lines are duplicates, or
+    /// have just arrived.</summary>
     public bool MayBeDoubled { get; init; }
 
     /// <summary>The timestamps of some lines were not compared.</summary>
@@ -94,7 +95,8 @@ internal static class AuditRules
         return verdict.Outcome == HourOutcome.Equal && growth.Lines > 0 ? new(HourOutcome.Open, 0) : verdict;
     }
 
-    /// <param name="later">At most this many of the stored lines were read after the count.</param>
+    /// <param name="later">The most stored lines that sources can have read after <paramref name="sent"/> was
+    /// counted.</param>
     private static HourVerdict Compare(LineSum sent, LineSum stored, long later)
     {
         var surplus = stored.Lines - sent.Lines;

@@ -5,10 +5,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>Lines of a destination that an audit did not find, apart from the dead letters of their own stream and
-/// hour.</summary>
-/// <param name="Undelivered">So many lines of unknown streams were in the backlog or discarded, and may be among them.
-/// </param>
+/// <summary>Lines of a destination that an audit did not find, and that dead letters of the same stream and hour do not
+/// explain.</summary>
+/// <param name="Undelivered">The number of lines of unknown streams that were in the backlog or were discarded. They
+/// may account for the missing lines.</param>
 /// <param name="From">An audit from this time on covers all of the lines.</param>
 internal sealed record AuditShortfall(
     string Destination, long Lines, long Undelivered, DateTimeOffset From, DateTimeOffset FoundAt)
@@ -20,7 +20,7 @@ internal sealed record AuditShortfall(
     /// hours later.</summary>
     private static readonly TimeSpan DatedAheadMax = TimeSpan.FromHours(14);
 
-    /// <summary>At least so many lines were accepted by the endpoint, and are missing there.</summary>
+    /// <summary>The minimum number of lines that the endpoint accepted but does not have.</summary>
     public long Lost => Math.Max(0, Lines - Undelivered);
 
     /// <summary>Lines that were read before this time cannot explain a shortfall.</summary>
@@ -34,9 +34,9 @@ internal sealed record AuditShortfall(
     public static bool IsShortfall(AuditFinding finding, DateTimeOffset now) =>
         finding.Lacking > 0 && now - finding.Hour < RetentionMin;
 
-    /// <param name="ledger">By hour and destination, from <see cref="GetEarliestRead"/> on. It was read after the
-    /// audit's counts, and before its queries.</param>
-    /// <param name="letters">From the same time on. They were counted after the queries.</param>
+    /// <param name="ledger">Ledger rows by hour and destination, from <see cref="GetEarliestRead"/> on. They must be
+    /// read after the audit's counts and before its queries.</param>
+    /// <param name="letters">Dead letter counts for the same period, taken after the queries.</param>
     /// <param name="since">The start of the audited period.</param>
     public static IEnumerable<AuditShortfall> Find(
         IEnumerable<AuditFinding> findings, IReadOnlyList<LedgerBalance> ledger, IReadOnlyList<CountedLetters> letters,
@@ -52,7 +52,7 @@ internal sealed record AuditShortfall(
             var rows = ledger.Where(row => row.Destination == hours.Key).ToList();
             var recentRows = rows.Where(row => row.Hour is null || row.Hour >= earliest - DatedAheadMax).ToList();
 
-            // Older nodes and RabbitMQ do not tell the streams of their dead letters.
+            // Older nodes and RabbitMQ do not report the streams of their dead letters.
             var known = letters.Where(count => count.Destination == hours.Key).Sum(count => count.Lines);
             var unknown = rows.Sum(row => row.DeadLetters.Lines) - known;
             var undelivered = recentRows.Sum(CountUndelivered)
@@ -77,7 +77,8 @@ internal sealed record AuditShortfall(
         finding.Keys.SelectMany(key => letters[key]).Where(count => !finding.OtherEndpoints.Contains(count.Endpoint))
             .Sum(count => count.Lines);
 
-    /// <summary>Other reasons drop a line before it is counted for audits.</summary>
+    /// <summary>Counts the lines that audits expect but that were not delivered. Drops with other reasons happen before
+    /// a line is counted for audits.</summary>
     private static long CountUndelivered(LedgerBalance row) =>
         row.Waiting.Lines + row.HandedOver.Lines + row.Discarded.Lines
         + row.Dropped.Where(drop => drop.Reason is DropReason.BacklogFull or DropReason.TooOld).Sum(drop => drop.Lines);

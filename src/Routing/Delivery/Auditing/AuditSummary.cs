@@ -10,7 +10,7 @@ internal sealed class AuditSummary
     private readonly List<AuditedHour> _altered = [];
     private readonly bool _readsAll;
 
-    /// <param name="departedLines">As in <see cref="EndpointAudit"/>.</param>
+    /// <param name="departedLines">See <see cref="EndpointAudit.DepartedLines"/>.</param>
     /// <param name="sharesServer">Pushes go to the server that is queried, and so not through a relay.</param>
     public AuditSummary(List<AuditedHour> hours, bool readsAll, long departedLines, bool sharesServer)
     {
@@ -31,7 +31,7 @@ internal sealed class AuditSummary
     /// <summary>The hours with a shortfall or proven duplicates.</summary>
     public List<AuditedHour> Differing { get; } = [];
 
-    /// <summary>Those that were compared.</summary>
+    /// <summary>The number of lines that were compared.</summary>
     public long Lines { get; private set; }
 
     /// <inheritdoc cref="AuditResult.CountedLines"/>
@@ -45,7 +45,7 @@ internal sealed class AuditSummary
 
     private long SurplusLines => _surplus.Sum(hour => hour.Verdict!.Value.Lines);
 
-    /// <param name="failure">Of a query; "" for none.</param>
+    /// <param name="failure">The error of a failed query; empty if none failed.</param>
     public IEnumerable<string> ListProblems(string failure)
     {
         if (failure.Length > 0) yield return failure;

@@ -1,12 +1,13 @@
 namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>One hour of one stream in an audit. Immutable.</summary>
-/// <param name="Keys">Of the sent streams that Loki can store as this one. The first has the fewest labels.</param>
+/// <param name="Keys">The keys of the sent streams that Loki can store as this one stream. The first has the fewest
+/// labels.</param>
 internal sealed record AuditedHour(IReadOnlyList<HourKey> Keys, AuditedStream Stream, SentHour Sent)
 {
     public HourKey Key => Keys[0];
 
-    /// <summary>Of the last look; null if the endpoint has not answered.</summary>
+    /// <summary>The result of the latest round of queries; null if the endpoint has not answered.</summary>
     public HourObservation? Observation { get; init; }
 
     /// <summary>Null if the hour was not compared.</summary>

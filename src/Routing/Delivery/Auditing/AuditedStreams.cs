@@ -4,8 +4,9 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>A stream as an audit asks for it.</summary>
-/// <param name="Exclusions">Matchers that leave out the other known streams that have its labels and more.</param>
+/// <summary>A stream in the form in which an audit queries it.</summary>
+/// <param name="Exclusions">Label matchers that exclude the other known streams whose labels are a superset of this
+/// stream's.</param>
 internal sealed record AuditedStream(DoubtfulStream Names, string Exclusions)
 {
     public string Narrow(string selector) => selector.Insert(selector.Length - 1, Exclusions);
@@ -53,13 +54,13 @@ internal static class AuditedStreams
     private static string Format(DoubtfulStream names) =>
         string.Join(',', names.Labels.Select(label => $"{label.Key}={StreamSelectors.Quote(label.Value)}"));
 
-    /// <param name="Names">Without empty values and shard labels.</param>
-    /// <param name="Bare">Also without <c>service_name</c>, unless that is its only label.</param>
+    /// <param name="Names">The stream's labels, without empty values and shard labels.</param>
+    /// <param name="Bare">The same labels without <c>service_name</c>, unless that is the only label.</param>
     private sealed record SentStream(IEnumerable<HourKey> Keys, DoubtfulStream Names, DoubtfulStream Bare)
     {
         public bool HasService => Names.Labels.Count > Bare.Labels.Count;
 
-        /// <summary>The labels that it shares with all streams that Loki can store together with it.</summary>
+        /// <summary>The labels that this stream shares with all streams that Loki can merge it with.</summary>
         public DoubtfulStream Common => Bare.IsShownAs(Names.Labels) ? Bare : Names;
 
         /// <returns>Null if the labels are malformed.</returns>

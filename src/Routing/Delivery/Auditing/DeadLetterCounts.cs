@@ -10,12 +10,13 @@ namespace Weir.Routing.Delivery.Auditing;
 /// decode the letters, so an audit asks only when it has not found some lines.</summary>
 internal static class DeadLetterCounts
 {
-    /// <summary>A letter can have several megabytes.</summary>
+    /// <summary>Dead letters per read. The number is small because one letter can have several megabytes.</summary>
     private const int PageLetters = 16;
 
-    /// <param name="streams">The lines of all other streams are counted together, without labels.</param>
-    /// <param name="since">Hours since the Unix epoch. Letters that were rejected and dated before it are left out.
-    /// </param>
+    /// <param name="streams">The streams to count individually. The lines of all other streams are counted together,
+    /// without labels.</param>
+    /// <param name="since">Hours since the Unix epoch. A letter is skipped if both its rejection and its timestamps are
+    /// earlier.</param>
     public static async Task<List<CountedLetters>> ReadAsync(
         ISpool spool, IEnumerable<CountedStream> streams, int since, CancellationToken cancel)
     {

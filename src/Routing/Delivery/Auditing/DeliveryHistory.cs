@@ -12,7 +12,8 @@ internal sealed record EndpointPeriod(EndpointScope Scope, long SinceMs, long Un
 }
 
 /// <param name="TenantId">The endpoint's default tenant.</param>
-/// <param name="Tenant">A listed tenant of an endpoint that skips the others; null: all tenants.</param>
+/// <param name="Tenant">One listed tenant of an endpoint that skips unlisted tenants; null if the endpoint receives all
+/// tenants.</param>
 internal readonly record struct EndpointScope(
     string Destination, string Name, string Host, string TenantId, string? Tenant);
 
@@ -27,7 +28,7 @@ internal sealed class DeliveryHistory
     /// <summary>The agents and writers of a new RabbitMQ fleet start in any order, within about this time.</summary>
     private const long StartSpreadMs = 60_000;
 
-    /// <summary>Ended periods that are kept: about 1 MB.</summary>
+    /// <summary>The most ended periods that are kept, which is about 1 MB.</summary>
     private const int EndedMax = 10_000;
 
     private const string Version = "1";

@@ -4,41 +4,45 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>What the endpoints and tenants of one audit share.</summary>
-/// <param name="Counts">At its start.</param>
+/// <summary>The state that all endpoints and tenants of one audit share.</summary>
+/// <param name="Counts">The nodes' stream counts at the start of the audit.</param>
 /// <param name="ReadsAll">Compare the timestamps of every hour, and not only of those whose counts differ.</param>
 internal sealed record AuditScope(FleetCounts Counts, bool ReadsAll, AuditQueries Queries)
 {
-    /// <summary>Asks the nodes again for the hours that can have grown.</summary>
+    /// <summary>Fetches new counts from the nodes, for the hours that may have received more lines.</summary>
     public Func<Task<FleetCounts>> RecountAsync { get; init; } = () => Task.FromResult(Counts);
 
-    /// <summary>Gives the lines that are on their way time to arrive.</summary>
+    /// <summary>Waits so that lines in flight can arrive at the endpoint.</summary>
     public Func<Task> PauseAsync { get; init; } = () => Task.CompletedTask;
 }
 
-/// <summary>Compares what an endpoint has with what it was sent, by stream and hour.</summary>
+/// <summary>Compares the lines that an endpoint has stored with the lines that were sent to it, by stream and
+/// hour.</summary>
 /// <remarks><see cref="EndpointObserver"/> asks the endpoint, <see cref="AuditRules"/> judges each hour, and this
 /// class repeats both for the hours that are unsettled.</remarks>
-/// <param name="tenant">As the lines name it; "": the endpoint's own.</param>
+/// <param name="tenant">The tenant of the lines; empty for the endpoint's default tenant.</param>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 public sealed class EndpointAudit(string destination, EndpointSettings endpoint, string tenant)
 {
-    /// <summary>Lines that are on their way are lacking at first, so recent hours are compared again.</summary>
+    /// <summary>The most rounds of queries. Lines in flight are missing at first, so recent hours are compared
+    /// again.</summary>
     private const int LooksMax = 4;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Lacking lines are also looked for under its former tenants; null: there are none.</summary>
+    /// <summary>Supplies the endpoint's former tenants, under which missing lines are also searched. Null if there are
+    /// none.</summary>
     internal EndpointCoverage? Coverage { get; init; }
 
-    /// <summary>Lines that departed hosts have delivered to unknown streams. They explain as large a surplus.</summary>
+    /// <summary>Lines that departed hosts delivered to unknown streams. They explain a surplus of up to this
+    /// size.</summary>
     internal long DepartedLines { get; init; }
 
-    /// <param name="streams">Of the destination and tenant.</param>
+    /// <param name="streams">The counted streams of this destination and tenant.</param>
     /// <param name="from">The first hour, as <see cref="StreamCount.HourOf"/> gives it.</param>
-    /// <param name="to">The last one.</param>
-    /// <param name="readsAll">Read the lines of every hour: then a line that was lost where another was doubled is
-    /// found, too.</param>
+    /// <param name="to">The last hour, inclusive.</param>
+    /// <param name="readsAll">Whether to read the lines of every hour. This also finds a lost line that a duplicate of
+    /// another line hides from the count.</param>
     public async ValueTask<AuditResult> CompareAsync(
         IReadOnlyList<CountedStream> streams, int from, int to, bool readsAll, CancellationToken cancel)
     {
@@ -48,7 +52,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         return await CompareAsync(hours, new AuditScope(counts, readsAll, queries), cancel);
     }
 
-    /// <summary>The same, as one part of a larger audit.</summary>
+    /// <summary>Compares the given hours as one part of a larger audit.</summary>
     internal async ValueTask<AuditResult> CompareAsync(
         IEnumerable<HourKey> keys, AuditScope scope, CancellationToken cancel)
     {
@@ -72,7 +76,8 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
             await scope.PauseAsync();
         }
 
-        // An unsettled hour may only lack the lines that were on their way, so without another look it is not compared.
+        // An unsettled hour may only lack lines that were in flight, so without a further round it counts as not
+        // compared.
         var hours = settled.Concat(pending.Select(hour => hour with { Observation = null }))
             .OrderBy(hour => hour.Key.Hour).ToList();
         var summary = new AuditSummary(hours, scope.ReadsAll, DepartedLines, endpoint.Lookup!.SharesServer);
@@ -99,7 +104,8 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         };
     }
 
-    /// <summary>A later count has another last slot, and edges from nodes that had none.</summary>
+    /// <summary>Recounts the hours with an open outcome. A later count has a different last slot, and may include edges
+    /// from nodes that had none before.</summary>
     private static async Task<List<AuditedHour>> RenewOpenHoursAsync(List<AuditedHour> hours, AuditScope scope)
     {
         if (!hours.Exists(IsOpen)) return hours;
@@ -116,7 +122,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         var lacking = verdict.Outcome == HourOutcome.Shortfall ? verdict.Lines : 0;
         var hiddenUntil = lacking == 0 ? null : observer.FindHiddenUntil(hour);
 
-        // Lines that were counted, and hidden before they were read, look like duplicates.
+        // Lines that Loki counted but then hid before they were read would look like duplicates.
         return new AuditFinding(
             destination, endpoint.Host, endpoint.ResolveTenant(tenant), hour.Key.Labels,
             UnixNanoseconds.ToTime(hour.Sent.Start), hour.Sent.All.Lines, lacking,

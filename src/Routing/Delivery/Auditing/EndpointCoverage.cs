@@ -13,18 +13,19 @@ internal sealed record EndpointCoverage(
 {
     private const long HourMs = 3_600_000;
 
-    /// <summary>A node that began at most this long before the auditing node had no earlier writer.</summary>
+    /// <summary>A node that started at most this long before the auditing node is assumed to have had no earlier
+    /// writer.</summary>
     public long StartSpreadMs { get; init; }
 
-    /// <summary>Other writers reach other servers at the endpoint's address, and each has a part of the lines.
-    /// </summary>
+    /// <summary>Whether each writer reaches a different server at the endpoint's address, so that each server has only
+    /// some of the lines.</summary>
     public bool IsPerWriter { get; init; }
 
     /// <summary>Names the server that the endpoint replaced at <see cref="ChangedAtMs"/>; null if there was none.
     /// </summary>
     public string? MovedFrom { get; init; }
 
-    /// <summary>Whether every machine reaches itself at this address.</summary>
+    /// <summary>Whether this is a loopback or wildcard address, at which every machine reaches itself.</summary>
     /// <param name="host">As <see cref="Lanes.EndpointSettings.Host"/>.</param>
     public static bool IsLoopback(string host) => Uri.TryCreate($"http://{host}", UriKind.Absolute, out var url)
         && (url.IsLoopback || url.Host is "0.0.0.0" or "[::]");

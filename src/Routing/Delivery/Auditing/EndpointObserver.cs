@@ -5,19 +5,22 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>The result of asking an endpoint once about some hours.</summary>
-/// <param name="Observations">An hour is missing if a query has failed or the time has run out.</param>
+/// <param name="Observations">The observations by hour. An hour is missing if its query failed or the time ran
+/// out.</param>
 internal sealed record EndpointLook(IReadOnlyDictionary<HourKey, HourObservation> Observations, bool IsInTime);
 
 /// <summary>Does the I/O of an audit for one endpoint and tenant. It counts every hour, and reads the lines of those
 /// that a count cannot settle.</summary>
-/// <param name="coverage">Lines are also read under its former tenants; null: there are none.</param>
+/// <param name="coverage">Supplies the endpoint's former tenants, whose lines are also read. Null if there are
+/// none.</param>
 internal sealed class EndpointObserver(
     AuditReader reader, AuditScope scope, EndpointCoverage? coverage, TimeProvider time)
 {
-    /// <summary>A larger head is only counted, so that a busy stream costs a few queries whatever its rate.</summary>
+    /// <summary>If <see cref="SentHour.Head"/> has more lines, it is only counted, so that a busy stream costs a few
+    /// queries whatever its rate.</summary>
     private const int HeadLinesMax = 5000;
 
-    /// <summary>A larger hour is read whole only on request.</summary>
+    /// <summary>An hour with more lines is read in full only if the user asks for it.</summary>
     private const int LinesMax = 500_000;
 
     public async Task<EndpointLook> LookAsync(IReadOnlyList<AuditedHour> hours, CancellationToken cancel)
@@ -33,11 +36,12 @@ internal sealed class EndpointObserver(
         return new EndpointLook(observations, counts.IsInTime && reads.IsInTime);
     }
 
-    /// <summary>Whether lines of the hour can still be on their way.</summary>
+    /// <summary>Whether lines of the hour may still be in flight.</summary>
     public bool IsRecent(AuditedHour hour, Growth growth) =>
         growth.Lines > 0 || hour.Key.Hour >= StreamCount.HourOf(UnixNanoseconds.Of(time.GetUtcNow())) - 1;
 
-    /// <returns>Null if the endpoint shows all lines that it has stored of the hour.</returns>
+    /// <returns>The time until which Loki may hide stored lines of the hour from queries; null if it hides
+    /// none.</returns>
     public DateTimeOffset? FindHiddenUntil(AuditedHour hour) =>
         reader.ShowsAllStored ? null : hour.Sent.Late?.FindHiddenUntil(time.GetUtcNow());
 
@@ -83,7 +87,8 @@ internal sealed class EndpointObserver(
         return new EndpointLook(answers, isInTime);
     }
 
-    /// <returns>Only the count if the lines cannot be read; null if the recount has failed.</returns>
+    /// <returns>The observation. It has only the count if the lines cannot be read, and is null if the recount
+    /// failed.</returns>
     private async ValueTask<HourObservation?> ReadHourAsync(
         AuditedHour hour, HourObservation counted, CancellationToken cancel)
     {
@@ -100,7 +105,7 @@ internal sealed class EndpointObserver(
         return lines is null ? null : read with { Recount = new Recount(until, lines.Value) };
     }
 
-    /// <returns>Null if they cannot all be read.</returns>
+    /// <returns>Null if some lines cannot be read.</returns>
     private async ValueTask<StoredHour?> ReadLinesAsync(
         AuditedHour hour, Growth growth, List<string> formerTenants, CancellationToken cancel)
     {

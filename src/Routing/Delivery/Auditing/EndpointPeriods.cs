@@ -14,7 +14,7 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
         .ToDictionary(same => same.Key, same => same.Min(one => one.SinceMs));
 
     /// <summary>Follows an endpoint back through its changes, as long as the same server received the lane.</summary>
-    /// <param name="tenant">As the lines name it; "": the endpoint's own.</param>
+    /// <param name="tenant">The tenant of the lines; empty for the endpoint's default tenant.</param>
     public EndpointCoverage GetCoverage(string destination, EndpointSettings endpoint, string tenant)
     {
         var candidates = _byTenant[(destination, null)].Concat(_byTenant[(destination, tenant)])

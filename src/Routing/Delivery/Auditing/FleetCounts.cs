@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>The stream counts of all nodes at one moment. Immutable.</summary>
-/// <param name="nodes">By id.</param>
+/// <param name="nodes">The counts by node id.</param>
 internal sealed class FleetCounts(IReadOnlyDictionary<string, StreamCounts> nodes)
 {
     private readonly ILookup<HourKey, NodeHour> _hours = (
@@ -18,7 +18,7 @@ internal sealed class FleetCounts(IReadOnlyDictionary<string, StreamCounts> node
 
     public IEnumerable<HourKey> Hours => _hours.Select(hour => hour.Key);
 
-    /// <param name="keys">Of one hour. Their streams are added up.</param>
+    /// <param name="keys">Keys that all have the same hour. The counts of their streams are summed.</param>
     public SentHour? Find(params IReadOnlyList<HourKey> keys)
     {
         var parts = keys.SelectMany(key => _hours[key]).ToList();
@@ -27,5 +27,5 @@ internal sealed class FleetCounts(IReadOnlyDictionary<string, StreamCounts> node
 }
 
 /// <summary>One hour of one stream.</summary>
-/// <param name="Tenant">As the lines name it.</param>
+/// <param name="Tenant">The tenant of the lines; empty for the endpoint's default tenant.</param>
 internal sealed record HourKey(string Destination, string Tenant, string Labels, int Hour);

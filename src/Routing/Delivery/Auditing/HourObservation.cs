@@ -1,20 +1,24 @@
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>The answers of the endpoint and the nodes about one hour of one stream, in one look. Immutable.</summary>
-/// <remarks>Lines keep arriving, so the order matters: the count, its growth, the lines, the recount, and the growth
-/// again.</remarks>
+/// <summary>The responses of the endpoint and the nodes about one hour of one stream, in one round of queries.
+/// Immutable.</summary>
+/// <remarks>Lines keep arriving, so the order of the queries matters: the count, its growth, the lines, the recount,
+/// and the growth again.</remarks>
 /// <param name="Counted">The endpoint's count of the whole hour, which includes duplicates.</param>
-/// <param name="GrowthAtCount">Measured after that count.</param>
-/// <param name="Earlier">Of the look before this one; null in the first.</param>
+/// <param name="GrowthAtCount">The lines that the nodes had added to the hour, measured after the endpoint's
+/// count.</param>
+/// <param name="Earlier">The observation of the previous round; null in the first round.</param>
 internal sealed record HourObservation(long Counted, Growth GrowthAtCount, HourObservation? Earlier)
 {
-    /// <summary>Without duplicates; null if the lines were not read.</summary>
+    /// <summary>The sums of the lines that the endpoint returned, without duplicates; null if the lines were not
+    /// read.</summary>
     public StoredHour? Stored { get; init; }
 
-    /// <summary>The latest one, which can be from an earlier look; null if there was none.</summary>
+    /// <summary>The latest recount, which can be from an earlier round; null if there was none.</summary>
     public Recount? Recount { get; init; } = Earlier?.Recount;
 
-    /// <summary>Measured after the endpoint's last answer, so it covers every line that it can have shown.</summary>
+    /// <summary>The lines that the nodes have added to the hour. It is measured after the endpoint's last response, so
+    /// it covers every line that the endpoint can have returned.</summary>
     public Growth Growth { get; init; } = GrowthAtCount;
 
     public bool IsFormerTenantUnread { get; init; }

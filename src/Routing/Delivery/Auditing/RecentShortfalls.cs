@@ -16,11 +16,12 @@ internal sealed class RecentShortfalls
     /// <summary>Called with the text for <see cref="Parse"/> after each change.</summary>
     public Action<string>? Changed { get; set; }
 
-    /// <returns>Without the rows that are damaged or have an unknown version.</returns>
+    /// <returns>The parsed shortfalls. Rows that are damaged or have an unknown version are skipped.</returns>
     public static RecentShortfalls Parse(string text) =>
         new() { _shortfalls = [.. text.Split('\n').Select(ParseRow).OfType<AuditShortfall>()] };
 
-    /// <remarks>A clock that was set back by days must not keep a shortfall for days.</remarks>
+    /// <remarks>Shortfalls dated far in the future are skipped, so that setting the clock back by days does not show
+    /// one for days.</remarks>
     public IEnumerable<AuditShortfall> List(DateTimeOffset now) =>
         _shortfalls.Where(shortfall => (now - shortfall.FoundAt).Duration() < SpoolLosses.ShownFor);
 
@@ -40,7 +41,7 @@ internal sealed class RecentShortfalls
     }
 
     /// <summary>Only finding the lines clears a proven loss. A later backlog or discard does not explain it.</summary>
-    /// <param name="found">By an audit that covers the earlier one.</param>
+    /// <param name="found">The shortfalls of a later audit that covers the period of the earlier one.</param>
     private static AuditShortfall? KeepProvenLoss(AuditShortfall earlier, IReadOnlyList<AuditShortfall> found)
     {
         var lacking = found.Where(later => later.Destination == earlier.Destination).Sum(later => later.Lines);

@@ -8,11 +8,12 @@ internal readonly record struct LineSum(long Lines, long Hash)
     public LineSum Add(long lines, long hash) => new(Lines + lines, StreamCount.Add(Hash, hash));
 }
 
-/// <summary>What one node has counted of a stream and hour.</summary>
-/// <param name="EdgesSince">As in <see cref="StreamCounts"/>.</param>
+/// <summary>One node's count of one stream and hour.</summary>
+/// <param name="EdgesSince">See <see cref="StreamCounts.EdgesSince"/>.</param>
 internal sealed record NodeHour(string Node, string Tenant, string Labels, CountedHour Count, long EdgesSince)
 {
-    /// <summary>Empty if there is none.</summary>
+    /// <summary>The edge that the node reported; empty if it reported none, or one with more entries than the
+    /// count.</summary>
     public StreamEdge Edge => Count.Edge?.Entries <= Count.Entries ? Count.Edge.Value : default;
 
     /// <summary>The newest timestamp that a line outside the edge can have.</summary>
@@ -27,14 +28,15 @@ internal sealed record NodeHour(string Node, string Tenant, string Labels, Count
     }
 }
 
-/// <summary>Lines that nodes have read of a stream and hour since it was counted.</summary>
+/// <summary>Lines that the nodes have added to a stream and hour since the audit counted it.</summary>
 /// <param name="InWindow">At most this many have timestamps up to <see cref="SentHour.Newest"/>.</param>
 /// <param name="InHead">At most this many have timestamps up to <see cref="SentHour.HeadEnd"/>.</param>
 internal readonly record struct Growth(long Lines, long InWindow, long InHead);
 
-/// <summary>What all nodes had counted of a stream and hour at one moment. Immutable.</summary>
-/// <remarks>If one node sends the stream in order, these lines are the endpoint's first ones. Otherwise, later lines
-/// mix with the newest of them, and only the head can be compared: all but the last slot of ten seconds.</remarks>
+/// <summary>The combined counts of all nodes for one stream and hour, at one moment. Immutable.</summary>
+/// <remarks>If one node sends the stream in order, these lines are the first ones at the endpoint. Otherwise later
+/// lines mix with the newest of them, and only the head can be compared. The head is all lines except those of the last
+/// ten-second slot.</remarks>
 internal sealed class SentHour
 {
     private readonly Dictionary<(string Node, string Tenant, string Labels), NodeHour> _nodes;
@@ -60,7 +62,7 @@ internal sealed class SentHour
 
     public int Hour { get; }
 
-    /// <summary>Not in the hour.</summary>
+    /// <summary>The start of the hour in Unix nanoseconds, exclusive.</summary>
     public long Start => Hour * StreamCount.HourNanoseconds;
 
     public long End => Start + StreamCount.HourNanoseconds;
@@ -69,7 +71,7 @@ internal sealed class SentHour
 
     public LateDelivery? Late { get; }
 
-    /// <summary>No line has a later timestamp.</summary>
+    /// <summary>An upper bound for the timestamps of the counted lines.</summary>
     public long Newest { get; }
 
     /// <summary>The timestamp of one of the newest lines; 0 if none is known.</summary>
@@ -77,7 +79,7 @@ internal sealed class SentHour
 
     public long HeadEnd { get; }
 
-    /// <summary>The lines up to <see cref="HeadEnd"/>; null if a node cannot tell.</summary>
+    /// <summary>The lines up to <see cref="HeadEnd"/>; null if a node's counts do not allow computing them.</summary>
     public LineSum? Head { get; }
 
     public Growth MeasureGrowth(SentHour? later)

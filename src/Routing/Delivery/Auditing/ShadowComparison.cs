@@ -7,31 +7,35 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>Compares what would be pushed with what an endpoint got from another program that reads the same.</summary>
-/// <param name="tenant">"": the endpoint's own.</param>
-/// <param name="from">ns since the epoch. From here to <paramref name="to"/> both programs have read
-/// everything.</param>
-/// <param name="tolerance">Where a line has no time of its own, it gets that of its reading. ns.</param>
+/// <summary>Compares the lines that Weir would push with the lines that an endpoint received from another agent, which
+/// reads the same sources.</summary>
+/// <param name="tenant">The tenant to query; empty for the endpoint's default tenant.</param>
+/// <param name="from">Unix nanoseconds. Both agents have read all lines from this time until
+/// <paramref name="to"/>.</param>
+/// <param name="tolerance">The allowed difference between timestamps, in nanoseconds. It is needed because a line
+/// without its own timestamp gets the time at which it was read.</param>
 public sealed class ShadowComparison(ILogQuery query, string tenant, long from, long to, long tolerance)
 {
-    /// <summary>Lines of a stream that are searched for in vain beyond it, one query for each label.</summary>
+    /// <summary>The most unsuccessful searches, per stream, for a missing line in other streams. Each search costs one
+    /// query per label.</summary>
     private const int SearchesMax = 3;
 
     private const int PageLines = 1000;
     private const int LinesMax = 100_000;
     private const int AnswerBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>A time that was read in another time zone is at most this far away.</summary>
+    /// <summary>The largest offset of a timestamp that was parsed in another time zone.</summary>
     private const long ZoneNanoseconds = 15 * StreamCount.HourNanoseconds;
 
-    /// <summary>Less is how long a loaded host took to read a line, never a configuration.</summary>
+    /// <summary>A smaller time difference is attributed to the read delay of a busy host, and never to the
+    /// configuration.</summary>
     private const long DelayNanoseconds = 60 * UnixNanoseconds.PerSecond;
 
     private string _problem = "";
 
-    /// <param name="streams">Entries by the labels of their stream, as Loki writes them.</param>
-    /// <param name="others">Selects all that the other program sends; "": streams that are not in
-    /// <paramref name="streams"/> are not looked for.</param>
+    /// <param name="streams">The entries that Weir would send, by their stream's labels in Loki's format.</param>
+    /// <param name="others">A selector for everything that the other agent sends. If it is empty, only the streams in
+    /// <paramref name="streams"/> are queried.</param>
     public async ValueTask<ShadowResult> CompareAsync(
         IReadOnlyDictionary<string, IReadOnlyList<ShadowEntry>> streams, string others, CancellationToken cancel)
     {
@@ -52,7 +56,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
                         ShadowDifference.Surplus, stream.Key, stream.Count(), stream.First().Entry.Line, ""));
         }
 
-        // What stands there instead of lines that are reported already is no finding of its own.
+        // A stream that is already reported as having different labels is not reported again as a surplus.
         var counterparts = findings.Where(one => one.Difference == ShadowDifference.Labels)
             .Select(one => one.Stored).ToHashSet(StringComparer.Ordinal);
         findings.RemoveAll(one => one.Difference == ShadowDifference.Surplus && counterparts.Contains(one.Stream));
@@ -67,13 +71,14 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         var stored = all.ToList();
         var lacking = Match(entries, stored, shift: 0, entry => entry.Line);
         var partners = all.Except(stored).Select(entry => entry.Timestamp).ToList();
-        // What is older or newer than all that was found was read before or after the comparison.
+        // Stored lines that are older or newer than all matched lines were read before or after the comparison.
         if (partners.Count > 0)
             stored.RemoveAll(entry => entry.Timestamp < partners.Min() || entry.Timestamp > partners.Max());
-        var searched = new List<ShadowEntry>(); // in vain
+        var searched = new List<ShadowEntry>(); // missing lines that were not found elsewhere
         while (lacking.Count > 0 && searched.Count < SearchesMax && _problem.Length == 0)
         {
-            var sought = lacking[searched.Count * (lacking.Count - 1) / SearchesMax]; // not all from its beginning
+            // Spread the searches over the missing lines.
+            var sought = lacking[searched.Count * (lacking.Count - 1) / SearchesMax];
             if (await FindAsync(stream, sought, cancel) is not { } found)
             {
                 searched.Add(sought);
@@ -86,7 +91,8 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
             var left = Match(
                 lacking, await ReadAsync(found.Stream, lacking, shift, cancel), shift, entry => entry.Line);
             var hasOther = !stream.IsShownAs(found.Stream.Labels);
-            if (!hasOther) _ = Match(lacking, stored, shift, entry => entry.Line); // these are no surplus
+            // Remove the shifted lines from stored, so that they are not reported as a surplus.
+            if (!hasOther) _ = Match(lacking, stored, shift, entry => entry.Line);
             if (hasOther || Math.Abs(shift) >= DelayNanoseconds)
             {
                 Add(findings, new ShadowFinding(
@@ -104,7 +110,8 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         AddRest(labels, lacking, stored, partners.Count > 0, findings);
     }
 
-    /// <summary>Lines that were read with different delays are found one group after another.</summary>
+    /// <summary>Adds a finding, or merges it into an equal one. Lines that were read with different delays are found in
+    /// separate groups.</summary>
     private static void Add(List<ShadowFinding> findings, ShadowFinding found)
     {
         var same = findings.FindIndex(one =>
@@ -113,9 +120,10 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         else findings[same] = findings[same] with { Lines = findings[same].Lines + found.Lines };
     }
 
-    /// <summary>What is left on both sides at the same time is another text of the same line.</summary>
-    /// <param name="hasPartners">Other lines are the same on both sides. Without, nobody can tell which lines of
-    /// <paramref name="stored"/> were read before or after the comparison.</param>
+    /// <summary>Reports the unmatched lines. An unmatched line on each side at the same time counts as one line whose
+    /// text differs.</summary>
+    /// <param name="hasPartners">Whether some lines matched. If none did, it is unknown which lines of
+    /// <paramref name="stored"/> were read before or after the comparison, so no surplus is reported.</param>
     private void AddRest(
         string labels, List<ShadowEntry> lacking, List<ShadowEntry> stored, bool hasPartners,
         List<ShadowFinding> findings)
@@ -138,9 +146,9 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
             findings.Add(new ShadowFinding(ShadowDifference.Surplus, labels, surplus.Count, surplus[0].Line, ""));
     }
 
-    /// <summary>Pairs entries that are alike and of about the same time, and takes what has a partner out of
-    /// <paramref name="stored"/>.</summary>
-    /// <returns>Entries without one.</returns>
+    /// <summary>Matches entries with stored entries that have the same <paramref name="likeness"/> and about the same
+    /// time, and removes the matches from <paramref name="stored"/>.</summary>
+    /// <returns>The entries without a match.</returns>
     private List<ShadowEntry> Match(
         IReadOnlyList<ShadowEntry> entries, List<ShadowEntry> stored, long shift, Func<ShadowEntry, string> likeness)
     {
@@ -151,7 +159,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         foreach (var entry in entries.OrderBy(entry => entry.Timestamp))
         {
             var (equal, time) = (free.GetValueOrDefault(likeness(entry)), entry.Timestamp + shift);
-            // Too old for this one is too old for all that follow.
+            // Entries are sorted, so a stored line that is too old for this entry is also too old for all later ones.
             while (equal?.TryPeek(out var old) == true && old.Timestamp < time - tolerance) passed.Add(equal.Dequeue());
             if (equal?.TryPeek(out var next) == true && next.Timestamp <= time + tolerance) equal.Dequeue();
             else alone.Add(entry);
@@ -179,7 +187,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
             {
                 if (stored.Line != entry.Line) continue;
                 var away = Math.Abs(stored.Timestamp - entry.Timestamp);
-                // The stream itself was compared: there it is only at another time.
+                // The line's own stream was compared already, so a match in it counts only at another time.
                 if (away >= distance || (away <= tolerance && stream.IsShownAs(labels))) continue;
                 (best, distance) = ((new DoubtfulStream(OwnOf(labels)), stored.Timestamp), away);
             }
@@ -205,7 +213,8 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         string selector, long first, long end, CancellationToken cancel)
     {
         var entries = new List<(IReadOnlyDictionary<string, string>, ShadowEntry)>();
-        var seen = new HashSet<(string, ShadowEntry)>(); // a page begins with the last instant of the one before
+        // Pages overlap: each begins at the last timestamp of the previous one.
+        var seen = new HashSet<(string, ShadowEntry)>();
         while (entries.Count < LinesMax)
         {
             var answer = await query.QueryAsync(
@@ -231,7 +240,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         return entries;
     }
 
-    /// <summary>Without what Loki adds.</summary>
+    /// <summary>Returns the labels without those that Loki adds itself.</summary>
     private static Dictionary<string, string> OwnOf(IReadOnlyDictionary<string, string> labels) => labels
         .Where(label => !LokiLabels.IsAdded(
             label.Key, label.Value, labels.Where(other => other.Key != label.Key).Select(other => other.Value)))

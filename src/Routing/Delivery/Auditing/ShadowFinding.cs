@@ -1,34 +1,35 @@
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>How what a configuration would send differs from what an endpoint has.</summary>
+/// <summary>The ways in which the lines that a configuration would send can differ from the lines at an
+/// endpoint.</summary>
 public enum ShadowDifference : byte
 {
     /// <summary>The endpoint has these lines nowhere.</summary>
     Lacking,
 
-    /// <summary>It has them with other labels.</summary>
+    /// <summary>The endpoint has the lines with other labels.</summary>
     Labels,
 
-    /// <summary>It has them at another time.</summary>
+    /// <summary>The endpoint has the lines with other timestamps.</summary>
     Time,
 
-    /// <summary>It has others in their place.</summary>
+    /// <summary>The endpoint has lines with another text at the same time.</summary>
     Text,
 
-    /// <summary>It has lines in this stream that would not be sent.</summary>
+    /// <summary>The endpoint has lines in this stream that Weir would not send.</summary>
     Surplus,
 }
 
-/// <param name="Stream">Its labels, as they would be sent.</param>
-/// <param name="Lines">That differ so.</param>
-/// <param name="Example">One of them.</param>
-/// <param name="Stored">What the endpoint has instead: labels, a line, or by how much its time is later; "" for
-/// nothing.</param>
+/// <param name="Stream">The labels of the stream, as Weir would send them.</param>
+/// <param name="Lines">The number of lines with this difference.</param>
+/// <param name="Example">The text of one of these lines.</param>
+/// <param name="Stored">The endpoint's version: its labels, its line, or the offset of its timestamp. Empty if there is
+/// no counterpart.</param>
 public sealed record ShadowFinding(
     ShadowDifference Difference, string Stream, long Lines, string Example, string Stored);
 
-/// <param name="Problem">Why the endpoint could not be asked; "" where it could.</param>
+/// <param name="Problem">Why the endpoint could not be queried; empty if the queries succeeded.</param>
 public sealed record ShadowResult(IReadOnlyList<ShadowFinding> Findings, string Problem);
 
-/// <param name="Timestamp">ns since the epoch.</param>
+/// <param name="Timestamp">Nanoseconds since the Unix epoch.</param>
 public readonly record struct ShadowEntry(long Timestamp, string Line);

@@ -6,8 +6,8 @@ namespace Weir.Routing.Delivery.Auditing;
 /// <summary>The numbers of a metric query, read from the JSON of <c>query_range</c>.</summary>
 internal static class StoredCounts
 {
-    /// <returns>For each series its labels, and its values by time in seconds; null when it is not what Loki answers to
-    /// a metric query.</returns>
+    /// <returns>The labels of each series, and its values by Unix time in seconds. Null if the JSON is not a Loki
+    /// response to a metric query.</returns>
     public static IReadOnlyList<(IReadOnlyDictionary<string, string> Labels, IReadOnlyDictionary<long, long> Values)>?
         Read(ReadOnlyMemory<byte> json)
     {
@@ -25,7 +25,7 @@ internal static class StoredCounts
                         .ToDictionary(value => (long)value[0].GetDouble(), value => Number(value[1].GetString())))),
             ];
         }
-        // InvalidOperationException: an element of another kind.
+        // JsonElement throws InvalidOperationException if an element has an unexpected type.
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException
             or FormatException or KeyNotFoundException or ArgumentException)
         {

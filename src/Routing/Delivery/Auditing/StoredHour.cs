@@ -9,19 +9,19 @@ internal readonly record struct StoredHour(SentHour Sent)
 {
     public LineSum All { get; private init; }
 
-    /// <summary>The first lines, as many as were sent.</summary>
+    /// <summary>The sum of the endpoint's first lines, up to the number that was sent.</summary>
     public LineSum First { get; private init; }
 
-    /// <summary>Up to <see cref="SentHour.Newest"/>.</summary>
+    /// <summary>The sum of the lines up to <see cref="SentHour.Newest"/>.</summary>
     public LineSum Window { get; private init; }
 
-    /// <summary>Up to <see cref="SentHour.HeadEnd"/>.</summary>
+    /// <summary>The sum of the lines up to <see cref="SentHour.HeadEnd"/>.</summary>
     public LineSum Head { get; private init; }
 
-    /// <summary>One of the newest lines has the timestamp with which it was sent.</summary>
+    /// <summary>Whether the endpoint has a line with the timestamp <see cref="SentHour.NewestKnown"/>.</summary>
     public bool HasNewest { get; private init; }
 
-    /// <summary>Lines of streams that have further labels.</summary>
+    /// <summary>The number of returned lines that belong to streams with additional labels.</summary>
     public long Others { get; private init; }
 
     /// <summary>Some lines were only counted, so their timestamps are unknown.</summary>
@@ -30,13 +30,14 @@ internal readonly record struct StoredHour(SentHour Sent)
     /// <summary>The end of the second that completes <see cref="First"/>, or else of the hour.</summary>
     public long ShownUntil { get; private init; } = Sent.End;
 
-    /// <summary>What a count up to <see cref="ShownUntil"/> gives if no line is duplicated.</summary>
+    /// <summary>The result that a count query up to <see cref="ShownUntil"/> should have if no line is
+    /// duplicated.</summary>
     public long Shown { get; private init; }
 
-    /// <summary>The same for all lines that were added.</summary>
+    /// <summary>Like <see cref="Shown"/>, but for all lines that were added.</summary>
     public long ShownInAll { get; private init; }
 
-    /// <summary>Takes the count of the head in place of its lines.</summary>
+    /// <summary>Adds the line count of the head, when its lines are not read.</summary>
     public StoredHour AddHeadCount(long lines)
     {
         var head = Sent.Head!.Value with { Lines = lines };
@@ -46,8 +47,9 @@ internal readonly record struct StoredHour(SentHour Sent)
         };
     }
 
-    /// <param name="isOwn">Its stream has no further labels.</param>
-    /// <param name="isCurrent">It is stored under the current tenant, which is the one that is counted.</param>
+    /// <param name="isOwn">Whether the line's stream has no additional labels.</param>
+    /// <param name="isCurrent">Whether the line is stored under the current tenant, which is the only tenant that count
+    /// queries cover.</param>
     public StoredHour Add(long timestamp, bool isOwn, bool isCurrent)
     {
         var shown = this with

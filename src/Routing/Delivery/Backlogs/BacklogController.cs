@@ -13,7 +13,7 @@ namespace Weir.Routing.Delivery.Backlogs;
 internal sealed class BacklogController(
     ISpool spool, Committer committer, LaneSet lanes, BacklogGate gate, NodeEvents events, TimeProvider time)
 {
-    // An inherited copy can be skipped, then become unrouted, and then be accepted by a new endpoint.
+    // One move can cause the next: an inherited copy can be skipped, become unrouted, and then go to a new endpoint.
     private const int RoundsMax = 4;
 
     // The most that one drop reads from the spool.
@@ -198,7 +198,8 @@ internal sealed class BacklogController(
     }
 
     /// <summary>Lanes send in id order, so the affected lanes are stopped and then reloaded from the spool.</summary>
-    /// <param name="mayBeOvertaken">A successor may have got newer data already, as during a rollout.</param>
+    /// <param name="mayBeOvertaken">Whether the new endpoint may already have received newer data, as during a
+    /// rollout.</param>
     private async ValueTask ExecuteAsync(List<BacklogAction> actions, bool mayBeOvertaken, CancellationToken cancel)
     {
         var successors = actions.OfType<BacklogAction.Move>().Where(move => move.IsSuccession)
@@ -206,7 +207,8 @@ internal sealed class BacklogController(
         var affected = actions.SelectMany(action => action.Affected).ToHashSet();
         var groups = affected.Select(lane => lane.Whole).ToHashSet();
 
-        // A lane at a barrier must not see the others while they are rebuilt.
+        // Also stop the lanes with a barrier, which must not check the other lanes of their group while those are
+        // rebuilt.
         await lanes.StopAsync(lane =>
             affected.Contains(lane) || (PartitionNumber.HasBarrier(lane.Partition) && groups.Contains(lane.Whole)));
 
@@ -226,7 +228,8 @@ internal sealed class BacklogController(
             }
         }, cancel, afterAcknowledgements: true);
 
-        // Even in order, the fragments in doubt were sent to another URL, which explains no rejection at this one.
+        // Even if the order is kept, the fragments in doubt were sent to another URL, so their earlier push cannot
+        // explain a rejection by this endpoint.
         long GetOvertakenTo(LaneBacklog backlog)
         {
             if (!successors.Contains(backlog.Lane.Whole)) return 0;

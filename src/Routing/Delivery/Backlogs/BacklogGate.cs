@@ -28,7 +28,8 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     public bool IsNearLimit => new SpoolRoom(spool.Usage) is var room && (room.Free < room.Margin
         || room.Used >= Volatile.Read(ref _limitMin) || _plan.OverLimit.Count > 0 || _isInUse);
 
-    /// <param name="intake">Measures the batches that have passed this gate and are not encoded yet.</param>
+    /// <param name="intake">The gate that measures the batches that have passed this backlog gate but are not encoded
+    /// yet.</param>
     public void Register(string destination, ByteGate intake)
     {
         lock (_gate) _intakes[destination] = intake;
@@ -69,9 +70,10 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     }
 
     /// <summary>Returns when the lanes of a key have room for a batch.</summary>
-    /// <remarks>If another destination has the batch already, its fragment cannot be committed before this one, and
-    /// would delay its whole lane. So the source waits before its next batch instead.</remarks>
-    /// <returns>Whether it had to wait.</returns>
+    /// <remarks>If another destination already has the batch, that destination's fragment cannot be committed before
+    /// this one, so waiting now would delay its whole lane. The source then waits before its next batch
+    /// instead.</remarks>
+    /// <returns>Whether the caller had to wait.</returns>
     public async ValueTask<bool> PassAsync(IBatch batch, FragmentKey key, CancellationToken cancel)
     {
         var hasWaited = false;

@@ -12,7 +12,8 @@ internal sealed record LaneSnapshot(LaneStatus Status, EndpointRoute Route, bool
 
     public long Bytes => Status.BacklogBytes;
 
-    /// <summary>It is a shared lane, and its side lanes have a backlog. Limits apply to those first.</summary>
+    /// <summary>Whether this is a shared lane whose side lanes have a backlog. Limits apply to the side lanes
+    /// first.</summary>
     public bool IsBesideStorm { get; init; }
 }
 
@@ -82,7 +83,8 @@ internal static class BacklogLimiter
         return new LimitPlan(overLimit, largest is { } drop ? (drop.Lane.Key, drop.Bytes) : null);
     }
 
-    /// <summary>A tenant that keeps up is neither blocked nor dropped because of another tenant's backlog.</summary>
+    /// <summary>Whether a lane is far enough behind for its endpoint's limit to apply. A tenant that keeps up is
+    /// neither blocked nor dropped because of another tenant's backlog.</summary>
     private static bool IsBehind(LaneSnapshot lane)
     {
         var limit = lane.Route.Limit;

@@ -8,7 +8,7 @@ namespace Weir.Routing.Delivery.Backlogs;
 internal abstract record BacklogAction(LaneKey[] Affected)
 {
     /// <summary>Moves the backlog of a lane to other endpoints.</summary>
-    /// <param name="IsSuccession">The only target replaces the lane's endpoint.</param>
+    /// <param name="IsSuccession">True if there is one target, which replaces the lane's endpoint.</param>
     public sealed record Move(LaneKey Lane, CopyTarget[] Targets, bool IsSuccession = false)
         : BacklogAction([Lane, .. Targets.Select(target => Lane with { Endpoint = target.Endpoint })]);
 

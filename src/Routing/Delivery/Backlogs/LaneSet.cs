@@ -39,7 +39,8 @@ internal sealed class LaneSet(
     private readonly SetAsideLanes _aside = new(spool, committer, context.Encoders);
     private readonly OvertakenMarks _overtaken = new(spool.PositionsAtOpen, committer);
     private readonly Window _window = new();
-    private readonly Window _noWindow = new(0); // for lanes that wait long and would take memory from the others
+    // For long-waiting lanes, which would otherwise use up the shared window.
+    private readonly Window _noWindow = new(0);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (DestinationSettings Settings, EndpointRoute[] Routes)> _destinations = [];
@@ -63,7 +64,7 @@ internal sealed class LaneSet(
         lock (_gate) _destinations[destination] = (settings, EndpointRoute.CreateAll(settings));
     }
 
-    /// <summary>The destination's lanes keep their backlog, but get no new runner.</summary>
+    /// <summary>Removes a destination's settings. Its lanes keep their backlog, but get no new runner.</summary>
     public void Unconfigure(string destination)
     {
         lock (_gate) _destinations.Remove(destination);
@@ -184,7 +185,7 @@ internal sealed class LaneSet(
     {
         lock (_gate)
         {
-            if (Stale.NeedsReload) return TimeSpan.MaxValue; // the spool may have more than the lanes know
+            if (Stale.NeedsReload) return TimeSpan.MaxValue; // the spool may have fragments that the lanes lack
             return _lanes.Values
                 .Where(lane => lane.Key.Side == side && lane.Key.Tenant == tenant
                     && lane.Key.Destination == destination && !lane.IsEmpty)
@@ -299,7 +300,7 @@ internal sealed class LaneSet(
             foreach (var lane in _lanes.Values)
             {
                 if (lane.IsEmpty || _running.ContainsKey(lane.Key) || !which(lane.Key)) continue;
-                if (Stale.Contains(lane.Key)) continue; // it may not be an orphan
+                if (Stale.Contains(lane.Key)) continue; // its endpoint may still exist after the reload
                 Start(lane, discarding[lane] = new LaneDiscarder(lane, context));
             }
         }
@@ -354,7 +355,8 @@ internal sealed class LaneSet(
         {
             Discards.Remove(mark => !_lanes.TryGetValue(mark.Lane, out var lane) || lane.SettledTo >= mark.LastId);
             _overtaken.Keep(_lanes.Keys);
-            // Their fragments were moved, or delivered by a release that ignores the record.
+            // Forget the progress of empty lanes. Their fragments were moved, or delivered by a release that ignores
+            // progress records.
             foreach (var key in Progress.ListLanes())
                 if (_lanes.GetValueOrDefault(key)?.IsEmpty != false) Progress.Forget(key, long.MaxValue);
             expired = [.. _lanes.Values.Where(lane => lane.IdleFor >= idle).Select(lane => lane.Key)];
@@ -412,7 +414,8 @@ internal sealed class LaneSet(
 
     private LaneSnapshot Capture(Lane lane, EndpointRoute route)
     {
-        // A forwarder learns of a pause only while it offers. One that waits for another lane relies on that lane.
+        // A forwarder learns of a pause only when it makes an offer, so a lane with a barrier counts as running if any
+        // lane of its group is.
         var isRunning = PartitionNumber.HasBarrier(lane.Key.Partition)
             ? lane.Group.Lanes.Any(other => !other.Key.IsSetAside && IsRunning(other)) : IsRunning(lane);
         return new(GetStatus(lane), route, lane.CanDrop, isRunning)
@@ -479,7 +482,8 @@ internal sealed class LaneSet(
             queue, endpoint, context, _tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded);
     }
 
-    /// <summary>The runner first waits until the lanes of its endpoint's former names are empty.</summary>
+    /// <summary>Starts a lane's runner. It first waits until the lanes under its endpoint's former names are
+    /// empty.</summary>
     private void Start(Lane lane, LaneRunner runner)
     {
         var names = runner.Endpoint is not { } endpoint ? fleet?.FormerNamesOf(lane.Key) ?? []

@@ -7,23 +7,24 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
 
-/// <summary>Resends dead letters with the labels that <c>cardinality_guard</c> removes as structured metadata. With
-/// their old labels, they would fill Loki's stream limit again. One instance serves one resend.</summary>
-/// <param name="findGuard">By the id of a destination.</param>
+/// <summary>Resends dead letters, and turns the labels that <c>cardinality_guard</c> removes into structured metadata.
+/// With their old labels, the letters would hit Loki's stream limit again. Each instance serves one resend.</summary>
+/// <param name="findGuard">Returns the guard of a destination by its id, or null if it has none.</param>
 internal sealed class LetterDemotion(
     ISpool spool, LaneSet lanes, Func<string, CardinalityGuard?> findGuard, SnappyEncoders encoders)
 {
-    /// <summary>Uncompressed bytes of a new fragment, because each line repeats its demoted labels.</summary>
+    /// <summary>The uncompressed size at which a new fragment is split. A letter can grow, because each line repeats
+    /// the demoted labels.</summary>
     private const int FragmentBytesMax = 1 << 20;
 
-    /// <summary>Compressed bytes from which a transaction is committed.</summary>
+    /// <summary>A transaction is committed once it has this many compressed bytes.</summary>
     private const int CommitBytes = 4 << 20;
 
     private readonly LabelSets _sets = new();
     private readonly List<long> _ids = [];
 
-    /// <summary>Counts the values in all letters first, so that the first ones lose the same labels as the last.
-    /// </summary>
+    /// <summary>Counts the label values in all letters before any is resent, so that all letters lose the same
+    /// labels.</summary>
     public async ValueTask CountAsync(IReadOnlyList<long> ids, CancellationToken cancel)
     {
         foreach (var id in ids.Distinct())
@@ -36,7 +37,7 @@ internal sealed class LetterDemotion(
     }
 
     /// <summary>Turns the counted letters that lose a label into fragments. Call it between two commits.</summary>
-    /// <returns>The number of those letters.</returns>
+    /// <returns>The number of letters that were resent.</returns>
     /// <exception cref="IOException">The disk failed or has no room.</exception>
     public async ValueTask<int> ResendAsync(CancellationToken cancel)
     {
@@ -60,7 +61,8 @@ internal sealed class LetterDemotion(
         return resent;
     }
 
-    /// <summary>Loki removes duplicates only within a stream, so lines that it may have keep their labels.</summary>
+    /// <summary>Whether Loki certainly does not have the letter's lines. Other letters must keep their labels, because
+    /// Loki removes duplicates only within a stream.</summary>
     private static bool IsAbsent(DeadLetter letter) => letter.Reason switch
     {
         DropReason.StreamLimitReached or DropReason.IngestionBlocked => true,
@@ -77,7 +79,7 @@ internal sealed class LetterDemotion(
         return guard is null || guard.Options.Action == CardinalityAction.Warn ? null : new(stored.Letter, guard);
     }
 
-    /// <param name="fragments">Gets the letter's lines with their new labels.</param>
+    /// <param name="fragments">Receives new fragments with the letter's relabeled lines.</param>
     /// <returns>Null if no label changes.</returns>
     private RelabeledLetter? Demote(long id, GuardedLetter guarded, List<Fragment> fragments)
     {
@@ -88,7 +90,7 @@ internal sealed class LetterDemotion(
             .ToDictionary(labels => labels, labels => guard.DemoteResent(labels, lane.Tenant, _sets));
         if (streams.Values.All(stream => stream.Metadata.Length == 0)) return null;
 
-        // An audit has one count for all endpoints, and the others can have these lines with their old labels.
+        // Audits have one count for all endpoints, and other endpoints may have these lines with their old labels.
         var isAudited = lanes.GetRoutes(lane.Destination)
             .All(route => route.Name == lane.Endpoint || route.GetRule(lane.Tenant) == TenantRule.Skip);
         var key = new FragmentKey(lane.Destination, lane.Tenant, lane.Partition);

@@ -14,7 +14,7 @@ internal sealed record LetterLine(LabelSet Labels, long Timestamp, byte[] Text, 
 /// <summary>Decodes the lines of a dead letter, and encodes them again.</summary>
 internal static class LetterLines
 {
-    /// <returns>None if the letter is malformed.</returns>
+    /// <returns>The lines; empty if the letter is malformed.</returns>
     public static List<LetterLine> Read(DeadLetter letter, LabelSets sets)
     {
         var request = new byte[letter.Facts.UncompressedLength];

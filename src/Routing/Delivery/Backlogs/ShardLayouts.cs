@@ -6,15 +6,15 @@ namespace Weir.Routing.Delivery.Backlogs;
 
 /// <summary>Gives a destination new partitions when <c>min_shards</c> changes, so that their barrier keeps each stream
 /// behind its backlog. One caller at a time.</summary>
-/// <remarks>The plain partitions of layout 0 wait for nothing. So a destination returns to them only at a start, and
-/// only if its whole backlog was divided in the same way.</remarks>
+/// <remarks>Layout 0 has no barriers. A destination therefore returns to layout 0 only at startup, and only if its
+/// whole backlog was partitioned in the same way.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class ShardLayouts(ISourcePositions positions, LaneSet lanes)
 {
     private const string RecordKey = "shards 1";
     private const int Changed = 0;
 
-    private readonly Dictionary<string, int> _plainShards = []; // by destination
+    private readonly Dictionary<string, int> _plainShards = []; // the shard count of layout 0, by destination
 
     public DestinationSettings Apply(string destination, DestinationSettings settings)
     {

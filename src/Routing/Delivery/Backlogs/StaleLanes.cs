@@ -13,10 +13,11 @@ internal sealed class StaleLanes(ISpool spool)
     private readonly HashSet<LaneKey> _moved = [];
     private Fault? _fault;
 
-    /// <summary>Any lane may lack fragments that the spool has.</summary>
+    /// <summary>Whether the lanes must be reloaded, because any of them may lack fragments that the spool
+    /// has.</summary>
     public bool NeedsReload => Volatile.Read(ref _fault) is not null;
 
-    /// <param name="moved">They become stale if the read fails.</param>
+    /// <param name="moved">The lanes that took part in a move. They become stale if the read fails.</param>
     public async ValueTask<IReadOnlyList<LaneBacklog>> ReadAsync(
         IReadOnlyCollection<LaneKey> moved, CancellationToken cancel)
     {
@@ -47,7 +48,7 @@ internal sealed class StaleLanes(ISpool spool)
     public LaneStatus? Describe(Lane lane) => Contains(lane.Key)
         ? lane.StatusAsOrphan.With(Volatile.Read(ref _fault)) with { State = LaneState.Retrying } : null;
 
-    /// <summary>All lanes have been rebuilt from the spool.</summary>
+    /// <summary>Clears the stale state, after all lanes have been rebuilt from the spool.</summary>
     public void Clear()
     {
         lock (_gate)

@@ -10,16 +10,16 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Backlogs;
 
 /// <param name="HasMore">The time ran out before all fragments were moved.</param>
-/// <param name="Error">Why the move was rejected or failed, with the remedy; null if it was not.</param>
+/// <param name="Error">Why the move was rejected or failed, with the remedy; null if it succeeded.</param>
 internal sealed record TenantMoveResult(long Entries, bool HasMore, string? Error);
 
 /// <summary>An operator's request to give the backlog of a held lane to another tenant.</summary>
-/// <param name="Lane">Stands for all partitions of its endpoint and tenant.</param>
+/// <param name="Lane">The held lane. It stands for all partitions of its endpoint and tenant.</param>
 /// <param name="MinAge">Fragments that were stored more recently stay in the lane.</param>
 /// <seealso href="docs/decisions/0077-tenant-moves.md"/>
 internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge = default)
 {
-    // One transaction. It has to fit in the reserve of the smallest spool.
+    // The size limit of one transaction, which has to fit in the reserve of the smallest spool.
     private const long ReplaceBytesMax = 512 * 1024;
     private const int ReplaceFragmentsMax = 256;
 
@@ -67,7 +67,7 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
     }
 
     /// <summary>Copies the next fragments of some lanes in the order of the spool, which barriers rely on.</summary>
-    /// <returns>The fragments of one transaction; none at the end.</returns>
+    /// <returns>The fragments for one transaction; empty when none are left.</returns>
     public async ValueTask<List<Fragment>> ReadReplacementsAsync(
         ISpool spool, List<LaneBacklog> backlogs, long afterId, DateTimeOffset storedBy, CancellationToken cancel)
     {
@@ -104,7 +104,8 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
         ReplacedId = original.Id, Account = original.Account, Streams = CountStreams(original),
     };
 
-    /// <summary>The new tenant has not set these streams aside, nor given them a side lane.</summary>
+    /// <summary>Returns the partition of the shared lane. The new tenant has neither set these streams aside nor given
+    /// them a side lane.</summary>
     private static int GetSharedPartition(LaneKey lane) =>
         lane.IsSetAside ? lane.Origin.Partition : PartitionNumber.WithSide(lane.Partition, 0);
 

@@ -8,8 +8,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
 
-/// <summary>Looks up the dead letters whose lines Loki may have, once it can show them. Lines that are present count as
-/// delivered. The others stay, because Loki's own settings can hide stored lines for longer.</summary>
+/// <summary>Queries Loki for the lines of unconfirmed dead letters, once they can be visible there. Lines that are
+/// found count as delivered. The others stay in the letter, because Loki's settings can hide stored lines for
+/// longer.</summary>
 internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, LaneSet lanes, WriterContext context)
 {
     /// <summary>Letters that are read at once, each with its body.</summary>
@@ -26,7 +27,7 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
 
     private readonly Signal _added = new();
-    private Dictionary<long, DateTimeOffset> _dueAt = []; // by letter; only the loop uses it
+    private Dictionary<long, DateTimeOffset> _dueAt = []; // When each letter is looked up next. Only the loop uses it.
 
     /// <summary>Call it for each new dead letter, on any thread.</summary>
     public void Note(DeadLetter letter)
@@ -34,7 +35,7 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
         if (MayBeStored(letter)) _added.Set();
     }
 
-    /// <summary>Sleeps while no letter waits for a lookup.</summary>
+    /// <summary>Looks up letters when they are due. Sleeps while no letter needs a lookup.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         var wait = spool.Usage.DeadLetters > 0 ? WaitMin : Timeout.InfiniteTimeSpan;
@@ -55,8 +56,8 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
         }
     }
 
-    /// <summary>Takes the lines that Loki shows out of letters that are about to be resent.</summary>
-    /// <returns>The number of letters of which nothing is left.</returns>
+    /// <summary>Removes the lines that Loki already has from letters that are about to be resent.</summary>
+    /// <returns>The number of letters that became empty.</returns>
     /// <exception cref="IOException">The disk failed.</exception>
     public async ValueTask<int> ConfirmAsync(IReadOnlyList<long> ids, CancellationToken cancel)
     {
@@ -74,7 +75,7 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            // The others are resent whole, and the command has warned of duplicates.
+            // The remaining letters are resent whole. The command has already warned of duplicates.
         }
 
         return emptied;
@@ -110,7 +111,7 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
         _dueAt = dueAt;
     }
 
-    /// <returns>The number of lines that the letter keeps; null if the endpoint does not tell.</returns>
+    /// <returns>The number of lines that remain in the letter; null if the endpoint could not be queried.</returns>
     private async ValueTask<int?> LookUpAsync(StoredDeadLetter stored, CancellationToken cancel)
     {
         var letter = stored.Letter;

@@ -9,20 +9,20 @@ namespace Weir.Routing.Delivery.Balancing;
 /// <seealso href="docs/decisions/0064-load-balancing.md"/>
 internal sealed class BackendRing
 {
-    /// <summary>Positions of the collector's ring since the middle of 2026.</summary>
+    /// <summary>The number of positions on the collector's ring since mid-2026.</summary>
     public const int Size = 131_071;
 
-    /// <summary>Those of the ring before, which Alloy has from 1.11 to 1.18.</summary>
+    /// <summary>The number of positions on the collector's earlier ring, which Alloy 1.11 to 1.18 use.</summary>
     public const int FormerSize = 36_000;
 
-    /// <summary>Positions that a point tries before it is left out.</summary>
+    /// <summary>A point that collides tries this many consecutive positions before it is left out.</summary>
     private const int ProbesMax = 10;
 
     private readonly uint _size;
     private readonly uint[] _positions;
     private readonly int[] _backends;
 
-    /// <param name="backends">As the resolver names them, in ordinal order.</param>
+    /// <param name="backends">The backend names from the resolver, in ordinal order.</param>
     /// <param name="size"><see cref="Size"/> or <see cref="FormerSize"/>.</param>
     public BackendRing(IReadOnlyList<string> backends, int size)
     {
@@ -30,7 +30,7 @@ internal sealed class BackendRing
         var isFormer = size == FormerSize;
         var points = backends.SelectMany((name, backend) =>
             HashesOf(name, isFormer ? 100 : 200).Select(hash => (Hash: hash, Backend: backend)));
-        // Who comes first keeps a position that two points want. In the former ring that was the first backend.
+        // When two points collide, the earlier one keeps the position. The former ring orders points by backend.
         if (!isFormer) points = points.OrderBy(point => (point.Hash % _size, point.Hash));
         var taken = new Dictionary<uint, int>();
         foreach (var (hash, backend) in points)
@@ -44,7 +44,7 @@ internal sealed class BackendRing
         Array.Sort(_positions, _backends);
     }
 
-    /// <returns>The index of the key's backend. There must be one.</returns>
+    /// <returns>The index of the key's backend. The ring must have at least one backend.</returns>
     public int Find(ReadOnlySpan<byte> key)
     {
         var at = Array.BinarySearch(_positions, Crc32.HashToUInt32(key) % _size);

@@ -7,7 +7,7 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Delivery.Balancing;
 
-/// <summary>What records have in common that go to one backend.</summary>
+/// <summary>The property that decides a record's backend: records with the same value go to the same backend.</summary>
 public enum RoutingKey
 {
     [Spelling("traceID")]
@@ -20,20 +20,21 @@ public enum RoutingKey
     StreamId,
 }
 
-/// <summary>Splits requests of OTLP by the backends of their records. Any thread.</summary>
+/// <summary>Splits OTLP requests by the backends of their records. Thread-safe.</summary>
 internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
 {
-    /// <summary>The endpoint of what is stored while there is no backend.</summary>
+    /// <summary>The placeholder endpoint for data that is stored while there is no backend.</summary>
     public const string NoBackend = "(no backend)";
 
-    private const int ResourceField = 1; // of a resource's records
-    private const int AttributesField = 1; // of a resource
+    private const int ResourceField = 1; // in ResourceSpans, ResourceLogs and ResourceMetrics
+    private const int AttributesField = 1; // in Resource
     private const int SpanTraceField = 1;
     private const int LogTraceField = 9;
     private const int MetricNameField = 1;
 
-    /// <param name="request">One that <see cref="ExportRequest.TryInspect"/> has checked.</param>
-    /// <returns>The index of each backend that gets something, with its part. The caller disposes the parts.</returns>
+    /// <param name="request">A request that <see cref="ExportRequest.TryInspect"/> has validated.</param>
+    /// <returns>The index of each backend that gets records, with its part of the request. The caller disposes of the
+    /// parts.</returns>
     public List<(int Backend, TelemetryBatch Part)> Split(OtlpSignal signal, ReadOnlySpan<byte> request)
     {
         var owners = new List<int>();
@@ -58,7 +59,8 @@ internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
         return parts;
     }
 
-    /// <summary>A signal that lacks the key goes by the nearest one that it has.</summary>
+    /// <summary>Returns the routing key for a signal. If the signal lacks the configured key, the closest key that it
+    /// has is used.</summary>
     private RoutingKey KeyOf(OtlpSignal signal) => (routingKey, signal) switch
     {
         (RoutingKey.TraceId, OtlpSignal.Metrics) => RoutingKey.Service,
@@ -121,7 +123,8 @@ internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
         return ring.Find(key);
     }
 
-    /// <summary>A sum, so that the order of the attributes does not count.</summary>
+    /// <summary>Hashes the attributes of a resource. The hashes are summed, so that their order does not
+    /// matter.</summary>
     private static ulong IdentityOf(ReadOnlySpan<byte> resource)
     {
         var identity = 0UL;
@@ -135,7 +138,7 @@ internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
         return identity;
     }
 
-    /// <returns>Empty where the message has no such field.</returns>
+    /// <returns>The field's bytes; empty if the message has no such field.</returns>
     private static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> message, int field)
     {
         var fields = new FieldReader(message);

@@ -2,16 +2,16 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>The entries of a batch by their targets.</summary>
-/// <remarks>A part is copied when its turn comes. So a thousand small ones can use the same memory, one after the
-/// other.</remarks>
+/// <summary>Splits the entries of a batch into one part for each target.</summary>
+/// <remarks>A part is copied only when it is requested, so that a thousand small parts can reuse the same
+/// memory.</remarks>
 internal sealed class BatchParts
 {
     private readonly LogBatch _batch;
     private readonly (int First, int Count, int Bytes)[] _parts;
-    private readonly int[] _next; // by entry: the next one of its part
+    private readonly int[] _next; // for each entry, the index of the next entry in the same part
 
-    /// <param name="targetOf">By entry; negative: it is in no part.</param>
+    /// <param name="targetOf">The target of each entry; negative if the entry belongs to no part.</param>
     public BatchParts(LogBatch batch, ReadOnlySpan<int> targetOf, int targets)
     {
         (_batch, _parts, _next) = (batch, new (int, int, int)[targets], new int[batch.Count]);
@@ -24,7 +24,7 @@ internal sealed class BatchParts
         }
     }
 
-    /// <returns>The caller's. It holds the checkpoint of the whole batch.</returns>
+    /// <returns>A new batch that the caller owns. It retains the checkpoint of the whole batch.</returns>
     public LogBatch Copy(int target)
     {
         var (first, count, bytes) = _parts[target];

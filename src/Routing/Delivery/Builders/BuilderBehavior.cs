@@ -9,12 +9,10 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>Appends batches to the open fragment. Seals it when it is full or has waited long enough.</summary>
-/// <remarks>
-/// After a quiet time an entry waits only <see cref="GatherWait"/>. While more lines come, fragments are
-/// <c>batch_wait</c> apart, or a part of that when they are large enough: a longer wait would not make pushes cheaper.
-/// After a large fragment the next one goes sooner too: a line that comes at the end of a flood should not wait for
-/// more.
-/// </remarks>
+/// <remarks>After a quiet period, an entry waits only <see cref="GatherWait"/>. While lines keep arriving, fragments
+/// are sealed <c>batch_wait</c> apart. A large fragment waits only a fraction of that, because a longer wait would not
+/// make pushes cheaper. The fragment after a large one is also sealed sooner, so that the last lines of a burst are not
+/// delayed.</remarks>
 internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
 {
     /// <summary>Most uncompressed bytes of a fragment. A single larger entry gets a fragment of its own.</summary>
@@ -24,11 +22,11 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     /// becomes a dead letter.</summary>
     public const int LineBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>How long the first lines after a quiet time wait, and all lines whose sender waits for the spool. Lines
-    /// that come meanwhile share the fragment and its commit.</summary>
+    /// <summary>How long a fragment stays open after a quiet period, or when a sender waits for the commit. Lines that
+    /// arrive in this time share the fragment and its commit.</summary>
     public static readonly TimeSpan GatherWait = TimeSpan.FromMilliseconds(20);
 
-    // Uncompressed. For each byte, a push of this size costs little more than one of a whole fragment.
+    // Uncompressed. Per byte, a push of this size costs little more than a push of a full fragment.
     private const int LargeBytes = 256 * 1024;
     private const double LargeWaitPart = 0.1;
     private const double AfterLargeWaitPart = 0.4;
@@ -43,14 +41,16 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     private readonly DeliveryContext _context;
     private readonly OpenFragment _open = new();
     private readonly StreamGroups _groups = new();
-    private readonly HashSet<LabelSet> _streams = []; // of the open fragment; only when their number is limited
+    // The streams of the open fragment. Tracked only if their number is limited.
+    private readonly HashSet<LabelSet> _streams = [];
     private readonly ITimer _timer;
     private readonly ReadTick _tick;
     private long _openedAt;
     private long? _sealedAt;
     private bool _isAfterLarge; // the fragment sealed last was large
-    private long? _awaitedAt; // since when somebody waits for the open fragment
-    private (bool IsLarge, long? AwaitedAt, DestinationLimits Limits)? _timedFor; // what the timer's time follows from
+    private long? _awaitedAt; // when a sender began to wait for the open fragment
+    // The inputs from which the timer's due time was computed.
+    private (bool IsLarge, long? AwaitedAt, DestinationLimits Limits)? _timedFor;
 
     public BuilderBehavior(BuilderKey key, Destination destination, DeliveryContext context, Action lookAtClock)
     {
@@ -80,11 +80,12 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         if (_open.IsEmpty) return;
         var left = Left();
         if (left <= TimeSpan.Zero) await SealAsync(cancel);
-        else SetTimer(left); // it may be due earlier now
+        else SetTimer(left); // the fragment may now be due earlier
     }
 
-    /// <summary>Takes over a small batch, if it fits into the open fragment as it is. Never waits.</summary>
-    /// <returns>False: nothing has changed.</returns>
+    /// <summary>Appends a small batch and takes ownership of it, if the whole batch fits into the open fragment. Never
+    /// waits.</summary>
+    /// <returns>False if the batch was not appended. The caller then still owns it.</returns>
     public bool TryAppend(LogBatch batch)
     {
         var limits = _destination.Limits;
@@ -121,8 +122,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         return leftOfGap > left ? leftOfGap : left;
     }
 
-    /// <summary>While connections are read at the tick, a gap ends just after one. Waiting on until shortly before the
-    /// next tick would add latency, but no lines.</summary>
+    /// <summary>Shortens the gap between fragments so that it ends just after a read tick, if connections are being
+    /// read at ticks. Waiting until shortly before the next tick would add latency but no lines.</summary>
     private TimeSpan AlignGap(TimeSpan gap, long sealedAt)
     {
         if (gap < AlignedTicksMin * ReadTick.Interval || _tick.IsQuiet) return gap;
@@ -233,7 +234,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         if (batch.Checkpoint is { IsAwaited: true } && !_open.IsEmpty) _awaitedAt ??= _context.Time.GetTimestamp();
     }
 
-    /// <remarks>Timers count whole milliseconds. Rounding up keeps a short rest from becoming zero.</remarks>
+    /// <remarks>Timers have millisecond resolution. Rounding up keeps a short remaining time from becoming
+    /// zero.</remarks>
     private void SetTimer(TimeSpan left)
     {
         _timedFor = (IsLarge, _awaitedAt, _destination.Limits);
@@ -260,7 +262,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         }
     }
 
-    /// <summary>Creates a dead letter for each endpoint. It is committed before the position of its line.</summary>
+    /// <summary>Turns a line that is too long into a dead letter for each endpoint. The letters are committed before
+    /// the line's position.</summary>
     private void Refuse(LogBatch batch, int index)
     {
         var alone = new StreamGroups();

@@ -9,19 +9,19 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>What the parts of the delivery path share.</summary>
+/// <summary>The services that all parts of the delivery path share.</summary>
 internal sealed record DeliveryContext(Committer Committer, NodeEvents Events, TimeProvider Time)
     : WriterContext(new Supervisor("delivery", "delivery", Events, Time), Events, Time)
 {
-    /// <summary>Where sources, builders and the committer meet.</summary>
+    /// <summary>Lets the committer pause the sources and make the builders seal their fragments.</summary>
     public SealBarrier Barrier { get; } = new();
 
     public CardinalityEvents CardinalityEvents { get; } = new(Events);
 
-    /// <summary>The way to the writers or the broker of a fleet; null when this node is alone.</summary>
+    /// <summary>The route to the writers or the broker of a fleet; null on a standalone node.</summary>
     public FragmentRoute? Cluster { get; init; }
 
-    /// <summary>Readers that follow the lines of this node.</summary>
+    /// <summary>The live tails that follow the lines of this node.</summary>
     public LineTaps Taps { get; } = new(Time);
 
     public SeriesTaps SeriesTaps { get; } = new();

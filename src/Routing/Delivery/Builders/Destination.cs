@@ -20,12 +20,12 @@ namespace Weir.Routing.Delivery.Builders;
 internal sealed record DestinationLimits(
     IReadOnlyList<string> Endpoints, int BatchBytes, TimeSpan BatchWait, int StreamsMax, int EntriesMax);
 
-/// <summary>The entry to the lanes of one <c>loki.write</c> or <c>prometheus.remote_write</c>, or of one signal of an
-/// exporter of OpenTelemetry, with its builders and limits.</summary>
+/// <summary>The input of one <c>loki.write</c> or <c>prometheus.remote_write</c>, or of one signal of an OpenTelemetry
+/// exporter. It owns the builders that turn batches into fragments, and their limits.</summary>
 internal sealed class Destination(string id, LabelSets labels, DeliveryContext context, BacklogGate backlogs)
     : ILogsReceiver, ISamplesReceiver, ITelemetryReceiver
 {
-    /// <summary>Most batches that wait, however little they hold.</summary>
+    /// <summary>The most batches that may wait for the builders, however small they are.</summary>
     public const int BatchesMax = 5000;
 
     private const int ChargeMin = 2048;
@@ -38,7 +38,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     private CardinalityGuard? _guard;
     private SampleMetrics? _sampleMetrics;
     private EndpointWait? _wait;
-    private bool _isHeld = true; // under the lock, as the next field
+    private bool _isHeld = true; // guarded by the lock, like the next field
     private bool _isStopped;
 
     public string Id => id;
@@ -50,10 +50,12 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     /// <summary>Null with RabbitMQ, whose queues keep no order between partitions.</summary>
     public SideLanes? SideLanes { get; init; }
 
-    /// <summary>A reload replaces the object, and inlets compare the reference.</summary>
+    /// <summary>The current settings. A reload replaces the object, so inlets detect a change by comparing
+    /// references.</summary>
     public DestinationSettings Settings => Volatile.Read(ref _settings);
 
-    /// <summary>Counts labels; null when they are not limited. It is replaced when its arguments change.</summary>
+    /// <summary>The <c>cardinality_guard</c>; null if none is configured. It is replaced when its arguments
+    /// change.</summary>
     public CardinalityGuard? Guard => Volatile.Read(ref _guard);
 
     /// <summary>Which samples the endpoints get: one view when all get the same.</summary>
@@ -73,7 +75,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     public bool IsStopped => Volatile.Read(ref _isStopped);
 
-    /// <summary>There is no endpoint, and no cluster that could have one. Sources wait.</summary>
+    /// <summary>Whether sources must wait, because there is neither an endpoint nor a cluster that could have
+    /// one.</summary>
     public bool IsHeld
     {
         get
@@ -121,8 +124,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         foreach (var endpoint in endpoints) batchBytes = Math.Min(batchBytes, endpoint.BatchBytes);
         string[] names = context.Cluster is null || settings.IsLocal
             ? [.. endpoints.Select(endpoint => endpoint.Name)] : [context.Cluster.Placeholder];
-        // When the last endpoint is removed, builders still hold lines for it. They wait in the spool
-        // until it comes back.
+        // If the last endpoint is removed, keep its name: builders still hold lines for it, which wait in the spool
+        // until it is configured again.
         Volatile.Write(ref _limits, new DestinationLimits(
             names.Length > 0 ? names : Limits.Endpoints, batchBytes, batchWait, settings.StreamsMax,
             settings.EntriesMax));
@@ -137,8 +140,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         Hold(names.Length == 0 && settings.Router is null); // without a backend, records wait in the spool
     }
 
-    /// <summary>Returns when there is something to send to, or when the batch's source must not wait for it.</summary>
-    /// <returns>False: the batch is counted as dropped. The caller still owns it.</returns>
+    /// <summary>Waits until the destination has an endpoint, unless the batch's source must not wait for it.</summary>
+    /// <returns>False if the batch was counted as dropped. The caller still owns it.</returns>
     /// <exception cref="ChannelClosedException">The destination is stopped.</exception>
     public async ValueTask<bool> AwaitEndpointAsync(IBatch batch, CancellationToken cancel)
     {
@@ -194,8 +197,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         !Settings.BlockOnOverflow && backlogs.FindFull(key) is { IsStalled: true };
 
     /// <summary>Gives a batch to its builder. Waits for room, unless the configuration drops batches instead.</summary>
-    /// <returns>The builder that took the batch. It is another one when the given one was idle and has ended. Null:
-    /// there is no room, and the caller still owns the batch.</returns>
+    /// <returns>The builder that accepted the batch, which is a new one if the given builder had been retired. Null if
+    /// there is no room; the caller then still owns the batch.</returns>
     /// <exception cref="ChannelClosedException">The destination is stopped.</exception>
     public async ValueTask<LaneBuilder?> PostAsync(IBatch batch, LaneBuilder builder, CancellationToken cancel)
     {
@@ -233,7 +236,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     }
 
     /// <summary>Seals everything that was posted, and accepts nothing more.</summary>
-    /// <param name="cancel">Gives up what the spool has not stored. The sources read it again.</param>
+    /// <param name="cancel">Abandons the data that the spool has not stored yet. The sources read it again.</param>
     public async ValueTask StopAsync(CancellationToken cancel)
     {
         LaneBuilder[] builders;
@@ -262,13 +265,14 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     public void TenantsRefused(int entries) =>
         context.LaneEvents.TenantsRefused(id, Settings.TenantsMax, entries);
 
-    /// <summary>Counts the entries of a batch that goes to a builder.</summary>
+    /// <summary>Counts in the ledger the entries of a batch that is passed to a builder.</summary>
     public void Came(IBatch batch, string tenant, int entries, long bytes) =>
         LedgerNotes.Came(batch, id, tenant, entries, bytes);
 
     /// <summary>Counts entries of a batch that a rule drops.</summary>
     /// <param name="hadCome">Whether <see cref="Came"/> has counted them.</param>
-    /// <param name="only">As in <see cref="Dropped"/>.</param>
+    /// <param name="only">The name of the only endpoint for which the entries are dropped; empty for all
+    /// endpoints.</param>
     public void Drop(
         IBatch batch, string tenant, string reason, int entries, long bytes, bool hadCome, string only = "")
     {
@@ -279,7 +283,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     }
 
     /// <summary>Counts dropped entries for each endpoint.</summary>
-    /// <param name="only">Name of the only endpoint that does not get them; "": none of them does.</param>
+    /// <param name="only">The name of the only endpoint for which the entries are dropped; empty for all
+    /// endpoints.</param>
     public void Dropped(string tenant, string reason, int entries, long bytes, string only = "")
     {
         var endpoints = Settings.Endpoints;

@@ -14,20 +14,21 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>The way of one source to the builders. It adds external labels and splits a batch by
-/// tenant, partition and side lane.</summary>
-/// <remarks>Runs on the source's loop. The result for a label set is computed once and kept.</remarks>
+/// <summary>Passes one source's lines to the builders. It adds external labels, and splits each batch by tenant,
+/// partition and side lane.</summary>
+/// <remarks>Runs on the source's loop. The route of each label set is computed once and cached.</remarks>
 internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 {
     private const int RoutesMax = 10_000;
 
-    /// <summary>Structured metadata with the tenant that an entry asked for and did not get.</summary>
+    /// <summary>The name of the structured metadata that records an entry's original tenant, if that tenant was not
+    /// admitted.</summary>
     private const string RefusedTenantName = "tenant_id";
 
     private readonly LabelSetCache<StreamRoute> _routes = new(RoutesMax);
-    private readonly List<StreamRoute> _streams = []; // of the current batch
+    private readonly List<StreamRoute> _streams = []; // the streams of the current batch
     private readonly List<LaneBuilder> _targets = [];
-    private Dictionary<LaneBuilder, int>? _places; // in _targets, of all but the first
+    private Dictionary<LaneBuilder, int>? _places; // the index in _targets of each builder but the first
     private DestinationSettings? _settings;
     private string _source = "";
     private CardinalityGuard? _guard;
@@ -41,7 +42,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
     public bool HoldsLines => false;
 
-    /// <exception cref="ChannelClosedException">The destination is stopped. The batch was given up.</exception>
+    /// <exception cref="ChannelClosedException">The destination is stopped. The batch was abandoned.</exception>
     public async ValueTask SendAsync(LogBatch batch, CancellationToken cancel)
     {
         var isSent = false;
@@ -82,7 +83,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             if (!isSent) FanOut.Abandon(batch);
             foreach (var stream in _streams) stream.EndBatch();
             _streams.Clear();
-            ArrayPool<int>.Shared.Return(_targetOf); // thousands of idle files must not keep one each
+            // Return the array, so that thousands of idle files do not each keep one.
+            ArrayPool<int>.Shared.Return(_targetOf);
             _targetOf = [];
         }
     }
@@ -96,7 +98,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         _places = null;
     }
 
-    /// <summary>Gives each entry its final labels, and the place of its stream as a preliminary target.</summary>
+    /// <summary>Gives each entry its final labels, and stores the index of its stream as a preliminary
+    /// target.</summary>
     /// <returns>Number of entries without a builder.</returns>
     private int Assign(LogBatch batch)
     {
@@ -172,7 +175,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     private void AssignTargets(int entries)
     {
         foreach (var stream in _streams) stream.Target = TargetOf(stream.Builder!);
-        if (_streams.Count == 1) return; // its place is its target
+        if (_streams.Count == 1) return; // the stream's index and its target are both 0
         foreach (ref var target in _targetOf.AsSpan(0, entries))
             if (target >= 0) target = _streams[target].Target;
     }
@@ -196,8 +199,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         _changedCount++;
     }
 
-    /// <summary>Adds the label that a stream lost to its entries, as metadata. It comes last, so that it wins over
-    /// metadata with the same name, as the label did.</summary>
+    /// <summary>Adds demoted labels to an entry as structured metadata. They are appended last, so that they override
+    /// metadata with the same name, as the labels did.</summary>
     private void AddMetadata(LogBatch batch, ref Entry entry, byte[] metadata, bool isAsBefore)
     {
         if (!isAsBefore) _lastShared = -1;
@@ -223,7 +226,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
     private int TargetOf(LaneBuilder builder)
     {
-        // There is one for each tenant in the batch, and nearly always one.
+        // There is one target for each tenant in the batch, so nearly always just one.
         if (_targets.Count > 0)
         {
             if (ReferenceEquals(_targets[0], builder)) return 0;
@@ -268,7 +271,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             while (copied < targets.Length)
             {
                 unsent = parts.Copy(copied++);
-                if (copied == targets.Length) batch.Dispose(); // a commit of the last part must not wait for it
+                // Release the batch first, so that it does not delay the commit of the last part.
+                if (copied == targets.Length) batch.Dispose();
                 await PostAsync(unsent, targets[copied - 1], cancel);
                 unsent = null;
             }
@@ -296,7 +300,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             return;
         }
 
-        // The builder was idle and has ended, but this inlet still had it.
+        // The cached builder had been retired as idle, so compute the routes again.
         _routes.Clear();
     }
 

@@ -2,8 +2,8 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>The tenants of a destination. Each one costs memory, and lines can contain any tenant name, so their number
-/// is limited. Any thread can use it.</summary>
+/// <summary>Tracks the tenants of a destination and limits their number, because each costs memory and lines can name
+/// any tenant. Thread-safe.</summary>
 internal sealed class DestinationTenants
 {
     private readonly Lock _gate = new();
@@ -11,18 +11,18 @@ internal sealed class DestinationTenants
     private int _version;
     private volatile bool _isFull;
 
-    /// <summary>Changes when tenants are forgotten. Earlier answers are then no longer valid.</summary>
+    /// <summary>Changes when tenants are removed, which invalidates cached results of <c>TryUse</c>.</summary>
     public int Version => Volatile.Read(ref _version);
 
-    /// <summary>A tenant was refused since the last check for idle ones.</summary>
+    /// <summary>Whether a tenant was rejected since idle tenants were last removed.</summary>
     public bool IsFull => _isFull;
 
-    /// <summary>Whether an endpoint of the fleet's writers has tenant entries. A host's own settings do not
-    /// tell.</summary>
+    /// <summary>Whether an endpoint of the fleet's writers has tenant entries. A host cannot see that in its own
+    /// settings.</summary>
     public Func<bool> HasRemoteEntries { get; init; } = () => false;
 
     /// <summary>Configured tenants are always admitted, so that stray ids cannot displace them.</summary>
-    /// <returns>False when there are too many.</returns>
+    /// <returns>False if the tenant is new and the limit is reached.</returns>
     public bool TryUse(string tenant, DestinationSettings settings) => tenant == settings.TenantChoice.Id
         || settings.Tenants.Values.Any(routing => routing.Listed.Contains(tenant))
         || TryUse(tenant, settings.TenantsMax);
@@ -32,7 +32,7 @@ internal sealed class DestinationTenants
         settings.TenantChoice.Label.Length > 0 || settings.Tenants.Count > 0 || HasRemoteEntries()
             ? TenantChoice.Overflow : settings.TenantChoice.Id;
 
-    /// <returns>False when there are too many.</returns>
+    /// <returns>False if the tenant is new and the limit is reached.</returns>
     public bool TryUse(string tenant, int tenantsMax)
     {
         lock (_gate)
@@ -48,7 +48,7 @@ internal sealed class DestinationTenants
         }
     }
 
-    /// <summary>Forgets all other tenants.</summary>
+    /// <summary>Removes all tenants that are not in <paramref name="used"/>.</summary>
     public void Keep(IReadOnlySet<string> used)
     {
         lock (_gate)

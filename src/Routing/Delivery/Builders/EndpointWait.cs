@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>Where sources wait while a destination has no endpoint.</summary>
-/// <param name="isOver">It has one now, or is stopped.</param>
+/// <summary>Blocks sources while a destination has no endpoint.</summary>
+/// <param name="isOver">Returns true once the destination has an endpoint or is stopped.</param>
 internal sealed class EndpointWait(string destination, HeldSources sources, Func<bool> isOver)
 {
     private readonly ChangeSignal _changed = new();
@@ -16,7 +16,7 @@ internal sealed class EndpointWait(string destination, HeldSources sources, Func
     }
 
     /// <param name="source">The component that waits; "" when it is not known.</param>
-    /// <returns>False: the source has another destination that works, and must not wait.</returns>
+    /// <returns>False if the source must not wait, because it has another destination that works.</returns>
     public async ValueTask<bool> PassAsync(string source, CancellationToken cancel)
     {
         if (sources.HasOtherWay(source) && !isOver()) return false;

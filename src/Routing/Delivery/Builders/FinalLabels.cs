@@ -4,7 +4,7 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>The labels and the tenant with which a stream leaves the node.</summary>
-/// <param name="Visible">The labels without hidden ones. May be empty; Loki refuses such a stream.</param>
+/// <param name="Visible">The labels without hidden ones. The set may be empty, and Loki rejects such a stream.</param>
 /// <param name="Tenant">"" when the entry has none. The endpoint's own tenant is then used.</param>
 internal readonly record struct FinalLabels(LabelSet Visible, string Tenant)
 {
@@ -24,7 +24,7 @@ internal readonly record struct FinalLabels(LabelSet Visible, string Tenant)
         return new FinalLabels(visible, GetTenant(merged, choice));
     }
 
-    /// <param name="labels">With the external labels.</param>
+    /// <param name="labels">The stream's labels, including the external labels.</param>
     public static string GetTenant(LabelSet labels, TenantChoice choice) =>
         labels.TryGet(TenantLabel, out var own) && own.Length > 0 ? own : choice.Choose(labels);
 

@@ -10,15 +10,18 @@ namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>A message to a builder: a batch to append or a request to seal. An empty message makes
 /// it check the time.</summary>
-/// <param name="ReadAhead">The batch is behind this gate too.</param>
+/// <param name="ReadAhead">The read-ahead gate that the batch has entered, and must leave once it is appended; null if
+/// it entered none.</param>
 internal readonly record struct BuilderMessage(IBatch? Batch, TaskCompletionSource? Sealed, ByteGate? ReadAhead = null);
 
-/// <summary>What the fragments of a builder have in common.</summary>
-/// <param name="Source">The source component, so that the ledger knows whose lines an endpoint refused.</param>
-/// <param name="Endpoint">The only endpoint that gets them; "": all of the destination do.</param>
+/// <summary>Identifies a builder by the properties that all its fragments share.</summary>
+/// <param name="Source">The source component, so that the ledger can attribute rejected lines to it.</param>
+/// <param name="Endpoint">The only endpoint that gets the fragments; empty if all endpoints of the destination
+/// do.</param>
 internal readonly record struct BuilderKey(FragmentKey Fragments, string Source, string Endpoint = "")
 {
-    /// <summary>Its name in the tree of actors, such as <c>loki.write.default loki.source.file.logs</c>.</summary>
+    /// <summary>The builder's name in the actor tree, such as <c>loki.write.default
+    /// loki.source.file.logs</c>.</summary>
     public string Name => string.Join(' ', new[]
     {
         Fragments.Destination, Endpoint, Fragments.Tenant,
@@ -36,10 +39,11 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     // More than the destination's gate admits, so that a request to seal fits behind the batches.
     private const int MailboxMax = Destination.BatchesMax + 32;
 
-    // Of lines that can be read later: a few full batches keep the builder busy, and more would only take memory.
+    // The read-ahead limit for sources that can read their lines later. A few full batches keep the builder busy, and
+    // more would only use memory.
     private const int ReadAheadBytesMax = 1280 * 1024;
 
-    // A source appends up to this much itself. Larger batches are worth a second core.
+    // A source appends batches up to this size on its own thread. Larger batches are worth a second core.
     private const int AppendedBytesMax = 64 * 1024;
 
     private readonly Actor<BuilderMessage> _actor;
@@ -50,8 +54,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     private readonly CancellationTokenSource _givenUp = new();
     private readonly TimeProvider _time;
     private readonly Lock _use = new();
-    private int _posting; // batches that are on their way to the actor, or wait for it
-    private BuilderBehavior? _resting; // null while the actor uses it
+    private int _posting; // batches that are being posted, or are in the actor's mailbox
+    private BuilderBehavior? _resting; // the actor's behavior; null while the actor is using it
     private long _usedAt;
     private bool _isRetired;
 
@@ -78,16 +82,17 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         _run = _actor.RunAsync(_givenUp.Token);
     }
 
-    /// <summary>Which metadata of samples was sent lately.</summary>
+    /// <summary>Tracks which metric metadata was sent recently.</summary>
     public SentMetadata Metadata { get; }
 
-    /// <summary>It was idle, and has nothing left to seal.</summary>
+    /// <summary>Whether the builder was retired for being idle. It then has nothing left to seal.</summary>
     public bool IsRetired => Volatile.Read(ref _isRetired);
 
-    /// <summary>Takes over a small batch on the caller's thread, if the actor has no other one to append.</summary>
-    /// <remarks>A wake of the actor costs more than a few lines do. And it would wait behind all sources that woke at
-    /// the same time, while their batches pile up.</remarks>
-    /// <returns>False: the caller still owns the batch, and posts it.</returns>
+    /// <summary>Appends a small batch on the caller's thread and takes ownership of it, if the actor has no other batch
+    /// to append.</summary>
+    /// <remarks>Waking the actor costs more than appending a few lines. The actor would also be scheduled behind all
+    /// sources that woke at the same time, while their batches pile up.</remarks>
+    /// <returns>False if the caller still owns the batch and has to post it.</returns>
     public bool TryAppend(LogBatch batch)
     {
         if (batch.BytesUsed > AppendedBytesMax) return false;
@@ -100,11 +105,11 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         return true;
     }
 
-    /// <summary>Takes over a batch that the destination's gate has admitted.</summary>
-    /// <param name="mayWait">The source waits where the destination is full.</param>
-    /// <returns>False when it has ended and another builder has its place. The caller still owns the batch.</returns>
-    /// <exception cref="ChannelClosedException">It is stopped. The caller still owns the batch, which
-    /// has left the gate.</exception>
+    /// <summary>Posts a batch that the destination's gate has admitted, and takes ownership of it.</summary>
+    /// <param name="mayWait">Whether the source may be blocked when the destination is full.</param>
+    /// <returns>False if this builder was retired. The caller still owns the batch.</returns>
+    /// <exception cref="ChannelClosedException">The builder is stopped. The caller still owns the batch, whose charge
+    /// has been released from the gate.</exception>
     public async ValueTask<bool> TryPostAsync(IBatch batch, int charge, bool mayWait, CancellationToken cancel)
     {
         lock (_use)
@@ -137,7 +142,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         }
     }
 
-    /// <summary>Accepts nothing more if no batch came for this long. By then everything is sealed.</summary>
+    /// <summary>Retires the builder if it has received no batch for this long. All its fragments are sealed by
+    /// then.</summary>
     public bool TryRetire(TimeSpan idle)
     {
         lock (_use) return _isRetired = _posting == 0 && _time.GetElapsedTime(_usedAt) >= idle;
@@ -152,7 +158,7 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         }
         catch (ChannelClosedException)
         {
-            return; // it is stopped and has sealed everything
+            return; // the builder has stopped, and has sealed everything
         }
 
         await using var stopped = cancel.UnsafeRegister(
@@ -160,8 +166,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         await done.Task;
     }
 
-    /// <summary>Handles what is in the mailbox, seals and ends.</summary>
-    /// <param name="cancel">Gives up what the spool has not stored. The sources read it again.</param>
+    /// <summary>Handles the remaining messages, seals the open fragment and stops the actor.</summary>
+    /// <param name="cancel">Abandons the data that the spool has not stored yet. The sources read it again.</param>
     public async ValueTask StopAsync(CancellationToken cancel)
     {
         try
@@ -170,7 +176,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         }
         catch (OperationCanceledException)
         {
-            _givenUp.Cancel(); // CancelAsync leaves the scheduling context, by which a simulation orders all steps
+            // Not CancelAsync: it would leave the scheduling context that simulations use to order all steps.
+            _givenUp.Cancel();
         }
 
         _actor.Complete();
@@ -198,7 +205,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
 
     private void LookAtClock() => _actor.TryPost(default);
 
-    /// <summary>Leaves the behavior to the sources between two messages.</summary>
+    /// <summary>Wraps the behavior so that sources can use it directly while the actor is between two
+    /// messages.</summary>
     private sealed class Turns(LaneBuilder owner, BuilderBehavior behavior) : IBehavior<BuilderMessage>
     {
         public async ValueTask HandleAsync(BuilderMessage message, CancellationToken cancel)

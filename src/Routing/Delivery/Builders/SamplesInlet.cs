@@ -7,16 +7,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>The way of one source's samples to the builders. It adds external labels, applies the rules of
-/// endpoints, and encodes.</summary>
-/// <remarks>Runs on the source's loop. The result for a label set is computed once and kept.</remarks>
+/// <summary>Passes one source's samples to the builders. It adds external labels, applies the endpoints' relabeling
+/// rules, and encodes the samples.</summary>
+/// <remarks>Runs on the source's loop. The route of each label set is computed once and cached.</remarks>
 internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
 {
     private DestinationSettings? _settings;
     private string _source = "";
     private ViewRoutes[] _views = [];
 
-    /// <exception cref="ChannelClosedException">The destination is stopped. The batch was given up.</exception>
+    /// <exception cref="ChannelClosedException">The destination is stopped. The batch was abandoned.</exception>
     public async ValueTask SendAsync(SampleBatch batch, CancellationToken cancel)
     {
         var isSent = false;

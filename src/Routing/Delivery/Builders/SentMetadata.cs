@@ -4,13 +4,13 @@ using Weir.Routing.Delivery.Fragments;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>Remembers which types and help texts a lane got lately. Many targets have the same ones, and each is
-/// sent once an interval.</summary>
-/// <remarks>Any thread can use it. Metadata is sent together with samples of its source.</remarks>
+/// <summary>Remembers which metric types and help texts were recently sent on a lane. Many targets have the same
+/// metadata, which is sent only once per interval.</summary>
+/// <remarks>Thread-safe. Metadata is sent together with samples of its source.</remarks>
 internal sealed class SentMetadata(TimeProvider time)
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<ulong> _sent = []; // in this interval
+    private readonly HashSet<ulong> _sent = []; // hashes of the metadata sent in this interval
     private long _interval;
 
     /// <summary>Adds the metadata that is due to the samples.</summary>
@@ -26,7 +26,8 @@ internal sealed class SentMetadata(TimeProvider time)
             for (var start = 0; fields.TryRead(); start = fields.Offset)
             {
                 var field = metadata[start..fields.Offset];
-                if (part.BytesUsed + field.Length > BuilderBehavior.FragmentBytesMax) continue; // later
+                // send it with a later part
+                if (part.BytesUsed + field.Length > BuilderBehavior.FragmentBytesMax) continue;
                 if (_sent.Add(TableHash.Of(field, 0))) part.Append(field);
             }
         }

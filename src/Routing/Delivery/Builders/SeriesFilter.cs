@@ -8,15 +8,15 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>Takes what <c>series_guard</c> refuses out of one source's batches, and counts it.</summary>
-/// <param name="endpoint">As in <see cref="EndpointView"/>.</param>
+/// <summary>Removes the samples that <c>series_guard</c> rejects from one source's batches, and counts them.</summary>
+/// <param name="endpoint">The only endpoint that gets the samples; empty for all endpoints.</param>
 internal sealed class SeriesFilter(Destination destination, SeriesLimiter limiter, string endpoint)
 {
     private readonly List<SeriesAdmission> _tenants = [];
     private readonly List<SeriesAdmission> _byTarget = [];
     private byte[]? _metadata;
 
-    /// <summary>Notes the tenant of the next target.</summary>
+    /// <summary>Registers the next target with its tenant.</summary>
     public void AddTarget(string tenant)
     {
         var admission = _tenants.Find(one => one.Tenant == tenant);

@@ -11,7 +11,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
 {
     private readonly LaneBuilder? _shared = shared;
     private TenantStreams? _streams;
-    private SideLane? _side; // of the builder
+    private SideLane? _side; // the side lane that Builder writes to
     private SideLane? _entered;
     private string? _service;
     private StreamInput _input;
@@ -20,7 +20,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
 
     public LaneBuilder? Builder { get; private set; } = shared;
 
-    /// <summary>Added to every entry; may be empty.</summary>
+    /// <summary>Encoded structured metadata that is added to every entry; may be empty.</summary>
     public byte[] Metadata { get; init; } = [];
 
     /// <summary>Counts entries that lose a label; null when they lose none.</summary>
@@ -29,16 +29,17 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// <summary>The destination has too many tenants to accept this one.</summary>
     public bool IsTenantRefused { get; init; }
 
-    /// <summary>Its index among the streams of the current batch; negative if it has no entries there.</summary>
+    /// <summary>The stream's index among the streams of the current batch; negative if the batch has no entry of
+    /// it.</summary>
     public int Place { get; set; } = -1;
 
-    /// <summary>The index of its builder among those of the current batch.</summary>
+    /// <summary>The index of the stream's builder among the builders of the current batch.</summary>
     public int Target { get; set; }
 
-    /// <summary>Of its lines in the current batch.</summary>
+    /// <summary>Bytes of the stream's lines in the current batch.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>When its first line in the current batch was written, in Unix nanoseconds.</summary>
+    /// <summary>The timestamp of the stream's first line in the current batch, in Unix nanoseconds.</summary>
     public long WrittenAt { get; set; }
 
     /// <param name="oldBefore">Lines with an earlier timestamp are old.</param>
@@ -66,7 +67,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
         _entered = side;
         if (side == _side) return;
 
-        // The barrier goes by the order of the spool, so the stream's open lines have to get there first.
+        // The side lane's barrier uses the order of the spool, so the stream's unsealed lines have to be stored first.
         var key = _shared!.Key;
         if (side is not null) await destination.BuilderOf(key).SealAsync(cancel);
         var partition = PartitionNumber.WithSide(key.Fragments.Partition, side?.Number ?? 0);

@@ -13,15 +13,15 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>One source's way to the builder for export requests of OpenTelemetry. They are passed on as they are; a
-/// large one is cut, and one for several backends is split.</summary>
+/// <summary>Passes one source's OpenTelemetry export requests to the builders. Requests are normally passed on
+/// unchanged, but are split if they are too large or have records for several backends.</summary>
 /// <remarks>Runs on the source's loop.</remarks>
 internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
 {
     private LaneBuilder? _builder;
-    private RecordLines? _lines; // while somebody tails
+    private RecordLines? _lines; // created for live tails
 
-    /// <exception cref="ChannelClosedException">The destination is gone; the batch was given up.</exception>
+    /// <exception cref="ChannelClosedException">The destination is stopped. The batch was abandoned.</exception>
     public async ValueTask SendAsync(TelemetryBatch batch, CancellationToken cancel)
     {
         var isSent = false;
@@ -55,9 +55,9 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         _lines?.Dispose();
     }
 
-    /// <summary>A request whose value cannot be a tenant is refused: without it, it would go to another
-    /// tenant.</summary>
-    /// <returns>Null: it is counted as dropped, and its sender is told.</returns>
+    /// <summary>Finds the tenant in a request's metadata. A request with an invalid or surplus tenant is rejected,
+    /// because it would otherwise go to another tenant.</summary>
+    /// <returns>Null if the request is rejected. It is then counted as dropped, and its sender gets an error.</returns>
     private string? FindTenant(TelemetryBatch batch)
     {
         var settings = destination.Settings;
@@ -99,8 +99,8 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         }
     }
 
-    /// <summary>Shows log records to those who tail, as lines with the labels that
-    /// <c>otelcol.exporter.loki</c> gives them.</summary>
+    /// <summary>Passes log records to live tails, as lines with the labels that <c>otelcol.exporter.loki</c> would give
+    /// them.</summary>
     private void Show(LineTap[] taps, TelemetryBatch batch, string tenant)
     {
         _lines ??= new RecordLines(destination.Labels, RecordText.Raw);
@@ -108,8 +108,8 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         LineTaps.Show(taps, lines, destination.Id, new int[lines.Count], _ => tenant);
     }
 
-    /// <summary>Takes from <paramref name="next"/> on as many records as a fragment has room for: nearly always the
-    /// whole request.</summary>
+    /// <summary>Takes as many records as fit into one fragment, starting at <paramref name="next"/>. That is nearly
+    /// always the whole request.</summary>
     /// <returns>Null when none is left.</returns>
     private static EncodedPart? TryTake(TelemetryBatch batch, ref int next)
     {
@@ -154,7 +154,7 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         {
             if (!isPosted)
             {
-                part.Losses = null; // its batch counts all that it had
+                part.Losses = null; // the batch counts all of its losses itself
                 FanOut.Abandon(part);
             }
         }

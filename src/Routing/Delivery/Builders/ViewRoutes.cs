@@ -9,10 +9,11 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>Endpoints of a destination that get the same samples.</summary>
-/// <param name="Endpoint">The only endpoint; "": all of them.</param>
+/// <param name="Endpoint">The name of the only endpoint in the view; empty for all endpoints.</param>
 internal readonly record struct EndpointView(string Endpoint, SampleView View);
 
-/// <summary>The builders and labels of one source's samples, for endpoints that get the same.</summary>
+/// <summary>Computes and caches the final labels and builders of one source's samples, for endpoints that get the same
+/// samples.</summary>
 internal sealed class ViewRoutes(
     Destination destination, DestinationSettings settings, EndpointView view, string source)
 {
@@ -26,11 +27,12 @@ internal sealed class ViewRoutes(
 
     private int _tenantsVersion;
 
-    // By sample of the current batch. Rented, because each scraped target has routes of its own.
+    // One element per sample of the current batch. The arrays are rented, because each scrape target has its own
+    // instance of this class.
     private LabelSet[] _series = [];
     private int[] _targets = [];
 
-    /// <summary>One for each tenant and partition of the source. A target is an index in this list.</summary>
+    /// <summary>One builder for each tenant and partition of the source. A target is an index in this list.</summary>
     public List<LaneBuilder> Builders { get; } = [];
 
     /// <summary>Gives each sample of the batch its final labels and its target, until <see cref="EndBatch"/>.</summary>
@@ -46,7 +48,8 @@ internal sealed class ViewRoutes(
 
         if (_routes.IsMostlyEnded) Forget();
         var (unwanted, histograms, refused, old) = (0, 0, 0, 0);
-        // A writer drops whole fragments, by their newest sample: what is old already must not get into one.
+        // A writer drops only whole fragments, by their newest sample, so samples that are already too old are dropped
+        // here.
         var keptFrom = _ageMax > TimeSpan.Zero
             ? (destination.Time.GetUtcNow() - _ageMax).ToUnixTimeMilliseconds() : long.MinValue;
         var samples = batch.Samples;
@@ -93,15 +96,15 @@ internal sealed class ViewRoutes(
     public SentSamples Describe(SampleBatch batch) => new(
         destination.Id, view.Endpoint, settings, batch, _series, _targets, Builders.ConvertAll(one => one.Tenant));
 
-    /// <summary>Forgets all results.</summary>
+    /// <summary>Clears the cached routes.</summary>
     public void Forget()
     {
         destination.SampleMetrics.Series.Add(-(long)_routes.Count);
         _routes.Clear();
     }
 
-    /// <summary>Encodes the samples of one target, one piece with each call. A piece has the
-    /// checkpoint of the batch.</summary>
+    /// <summary>Encodes the next part of one target's samples. Each part retains the batch's checkpoint. Returns null
+    /// when no sample is left.</summary>
     public EncodedPart? TryEncode(SampleBatch batch, int target, ref int next)
     {
         var samples = new SampleSelection(batch, _series, _targets, target);
@@ -117,7 +120,7 @@ internal sealed class ViewRoutes(
         return part;
     }
 
-    /// <summary>The age beyond which none of the view's endpoints wants a sample; zero: there is none.</summary>
+    /// <summary>The age beyond which none of the view's endpoints wants a sample; zero if there is no limit.</summary>
     private static TimeSpan AgeMaxOf(DestinationSettings settings, EndpointView view)
     {
         var ages = settings.Endpoints.Where(endpoint => view.Endpoint.Length == 0 || endpoint.Name == view.Endpoint)
@@ -125,7 +128,8 @@ internal sealed class ViewRoutes(
         return ages.Contains(TimeSpan.Zero) ? TimeSpan.Zero : ages.Max();
     }
 
-    /// <summary>The other builders stay, because a change of the settings has to seal them.</summary>
+    /// <summary>Removes the retired builders. The others stay in the list, because a change of the settings has to seal
+    /// them.</summary>
     private void RemoveRetired()
     {
         Forget(); // the targets get new numbers

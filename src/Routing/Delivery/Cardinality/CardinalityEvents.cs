@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>What <c>cardinality_guard</c> says and counts.</summary>
+/// <summary>The log messages and metrics of <c>cardinality_guard</c>.</summary>
 internal sealed class CardinalityEvents(NodeEvents node)
 {
     private readonly MetricFamily _labelsOver = node.Metrics.Counter(
@@ -30,13 +30,13 @@ internal sealed class CardinalityEvents(NodeEvents node)
             new("action", action));
     }
 
-    /// <summary>Once for a destination: it has more label names than are counted.</summary>
+    /// <summary>Warns, once per destination, that it has more label names than the guard tracks.</summary>
     public void CardinalityUncounted(string destination, int labelsMax) =>
         node.Log.Write(LogSeverity.Warn, destination,
             "cardinality_guard ignores new labels: there are too many label names",
             new LogField("labels_max", labelsMax));
 
-    /// <summary>Entries of a batch that lost a label to the guard.</summary>
+    /// <summary>Returns the counter of entries from which the guard removed a label.</summary>
     public Metric CardinalityChanged(string destination, string tenant, CardinalityAction action) =>
         _entriesChanged.With(destination, tenant, ActionName(action));
 

@@ -2,7 +2,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>How many values labels have, read when metrics are collected.</summary>
+/// <summary>Exports the number of values of each label as gauges, which are computed when metrics are
+/// collected.</summary>
 internal static class CardinalityGauges
 {
     public static IDisposable Register(

@@ -3,35 +3,31 @@ using Weir.Protocol.Loki;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>A label as the guard sees it.</summary>
+/// <summary>The cardinality of one label of one tenant, as <c>cardinality_guard</c> has counted it.</summary>
 /// <param name="Destination">Id of the component.</param>
-/// <param name="Tenant">"" where entries name none.</param>
-/// <param name="Values">Exact up to the budget, an estimate beyond.</param>
-/// <param name="IsOverBudget">It has taken more values than it may, and the action is in force.</param>
+/// <param name="Tenant">The tenant; empty for entries without one.</param>
+/// <param name="Values">The number of distinct values: exact up to the limit, and an estimate above it.</param>
+/// <param name="IsOverBudget">Whether the label has exceeded its limit, so that the action applies.</param>
 public sealed record LabelCardinality(
     string Destination, string Tenant, string Label, long Values, int ValuesMax, bool IsOverBudget,
     CardinalityAction Action);
 
-/// <summary>What the guard makes of a stream.</summary>
-/// <param name="Labels">What is left of its labels; never empty.</param>
-/// <param name="Metadata">What every entry of it gets as structured metadata, in the wire form; empty for
-/// nothing.</param>
+/// <summary>A stream after the guard has been applied.</summary>
+/// <param name="Labels">The remaining labels; never empty.</param>
+/// <param name="Metadata">The encoded structured metadata to add to each entry of the stream; may be empty.</param>
 internal readonly record struct GuardedStream(LabelSet Labels, byte[] Metadata);
 
-/// <summary>
-/// Counts the values of each label of each tenant, and takes labels that have too many off the streams: as a whole, for
-/// all streams from then on.
-/// </summary>
-/// <remarks>
-/// Any thread. Asked once for each label set that an inlet has not met, never for a line: an inlet keeps the answer as
-/// long as <see cref="Version"/> is the same. It counts from the start of the node, or a change of its arguments.
-/// </remarks>
+/// <summary>Counts the distinct values of each label of each tenant. Once a label has too many, the configured action
+/// applies to it in all streams from then on.</summary>
+/// <remarks>Thread-safe. An inlet calls it once for each new label set, never per line, and caches the result until
+/// <see cref="Version"/> changes. Counting starts when the node starts or the guard's arguments change.</remarks>
 internal sealed class CardinalityGuard(string destination, CardinalityOptions options, CardinalityEvents events)
 {
-    /// <summary>Labels that are counted, over all tenants; names beyond are left alone.</summary>
+    /// <summary>The most labels that are tracked, across all tenants. Further labels pass unchanged.</summary>
     public const int LabelsMax = 1_000;
 
-    /// <summary>Loki's own name for a stream that has none: a stream needs a label.</summary>
+    /// <summary>The label for a stream that has lost all others, because a stream needs one. Loki uses the same value
+    /// for an unnamed service.</summary>
     private static readonly Label LastResort = new("service_name", "unknown_service");
 
     private readonly Lock _gate = new();
@@ -42,7 +38,8 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
 
     public CardinalityOptions Options => options;
 
-    /// <summary>Changes when a label goes over its budget: answers from before are void.</summary>
+    /// <summary>Changes when a label exceeds its limit, which invalidates earlier results of
+    /// <see cref="Apply"/>.</summary>
     public int Version => Volatile.Read(ref _version);
 
     /// <summary>All labels that are counted.</summary>
@@ -59,10 +56,10 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
         }
     }
 
-    /// <summary>Counts a stream's labels, and says what is to become of it.</summary>
-    /// <param name="labels">As they would leave the node; not empty.</param>
-    /// <param name="tenant">"" for none.</param>
-    /// <param name="sets">The node's table.</param>
+    /// <summary>Counts a stream's label values, and applies the action to the labels that are over the limit.</summary>
+    /// <param name="labels">The labels with which the stream would leave the node; not empty.</param>
+    /// <param name="tenant">The stream's tenant; empty if it has none.</param>
+    /// <param name="sets">The node's table of label sets.</param>
     public GuardedStream Apply(LabelSet labels, string tenant, LabelSets sets)
     {
         var over = new List<Label>();
@@ -75,8 +72,8 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
         return Remove(labels, over, options.Action, sets);
     }
 
-    /// <summary>Counts the labels of a dead letter, which can be older than this guard. They have their own counts, so
-    /// that a resend removes no label from new lines.</summary>
+    /// <summary>Counts the labels of a dead letter, which can be older than this guard. Dead letters have separate
+    /// counts, so that a resend removes no label from new lines.</summary>
     public void CountResent(LabelSet labels, string tenant)
     {
         lock (_gate)

@@ -2,16 +2,16 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>What becomes of a label that takes more values than it may.</summary>
+/// <summary>The action for a label that has more values than allowed.</summary>
 public enum CardinalityAction
 {
-    /// <summary>It stays; the log, the metrics and the API tell of it.</summary>
+    /// <summary>The label stays, and is reported in the log, the metrics and the API.</summary>
     Warn,
 
-    /// <summary>It becomes structured metadata, where queries still find it.</summary>
+    /// <summary>The label becomes structured metadata, where queries still find it.</summary>
     Demote,
 
-    /// <summary>It is dropped.</summary>
+    /// <summary>The label is dropped.</summary>
     DropLabel,
 }
 

@@ -9,13 +9,13 @@ public sealed class HyperLogLog
     // 4,096 registers: a standard error of 1.04 / sqrt(4096) = 1.6 %.
     private readonly byte[] _registers = new byte[4096];
 
-    /// <param name="hash">All of its bits must be well mixed.</param>
+    /// <param name="hash">A hash whose bits are all well mixed.</param>
     public void Add(ulong hash) => Add(_registers, hash, hashBits: 64);
 
-    /// <summary>How many there were.</summary>
+    /// <summary>Returns the estimated number of distinct values.</summary>
     public long Estimate() => Estimate(_registers);
 
-    /// <param name="registers">Their number is a power of two.</param>
+    /// <param name="registers">The registers. Their number must be a power of two.</param>
     /// <param name="hashBits">How many of the highest bits of <paramref name="hash"/> count.</param>
     internal static void Add(byte[] registers, ulong hash, int hashBits)
     {

@@ -2,8 +2,8 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>The values of one label of a tenant: each of them up to the budget, beyond it only how many there
-/// are.</summary>
+/// <summary>Counts the distinct values of one label of a tenant: with an exact set up to the limit, and with an
+/// estimate above it.</summary>
 internal sealed class LabelValues(int budget)
 {
     private HashSet<string>? _exact = new(StringComparer.Ordinal);
@@ -12,7 +12,7 @@ internal sealed class LabelValues(int budget)
     /// <summary>More values than the budget have been seen.</summary>
     public bool IsOver => _estimated is not null;
 
-    /// <summary>Exact up to the budget, an estimate beyond.</summary>
+    /// <summary>The number of distinct values: exact up to the limit, and an estimate above it.</summary>
     public long Count => _estimated is { } estimated ? Math.Max(estimated.Estimate(), budget + 1L) : _exact!.Count;
 
     /// <returns>Whether this value is the first one beyond the budget.</returns>

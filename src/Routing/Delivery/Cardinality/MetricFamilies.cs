@@ -1,6 +1,6 @@
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>Tells by names which series form one classic histogram or summary.</summary>
+/// <summary>Identifies, by their names, the series that form one classic histogram or summary.</summary>
 internal static class MetricFamilies
 {
     /// <returns>The name without <c>_bucket</c>, <c>_sum</c> or <c>_count</c>.</returns>

@@ -4,18 +4,20 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>Decides which new series of one source and tenant get a place.</summary>
-/// <remarks>Not thread-safe. The buckets, sum and count of a histogram get their places together or not at all, because
-/// a part of them gives wrong quantiles.</remarks>
+/// <summary>Decides which new series of one source and tenant are admitted under the series limit.</summary>
+/// <remarks>Not thread-safe. The buckets, sum and count of a histogram are admitted together or not at all, because a
+/// partial histogram gives wrong quantiles.</remarks>
 internal sealed class SeriesAdmission(string tenant)
 {
-    /// <summary>Places kept for the rest of a histogram that the next batch continues.</summary>
+    /// <summary>The most series that are reserved for the rest of a histogram that continues in the next
+    /// batch.</summary>
     private const int RestMax = 64;
 
-    /// <summary>That reserve is also at most this part of the limit.</summary>
+    /// <summary>The reserve of <see cref="RestMax"/> is also at most the series limit divided by this number.</summary>
     private const int RestDivisor = 50;
 
-    /// <summary>Of a native <c>Histogram</c>, which marks staleness in its sum.</summary>
+    /// <summary>The protobuf field number of the sum in a native <c>Histogram</c>, which carries the staleness
+    /// marker.</summary>
     private const int SumField = 3;
 
     private StartupShare? _startup;

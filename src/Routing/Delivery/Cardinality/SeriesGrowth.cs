@@ -9,20 +9,22 @@ namespace Weir.Routing.Delivery.Cardinality;
 /// <summary>Finds the metric with the most refused series of a tenant, and its label with the most new values.
 /// </summary>
 /// <remarks>Not thread-safe. Times are those of the monotonic clock.</remarks>
-/// <param name="countsLabels">Each label takes 8 KiB.</param>
+/// <param name="countsLabels">Whether to estimate the number of values of each label, which costs 8 KiB per
+/// label.</param>
 internal sealed class SeriesGrowth(bool countsLabels)
 {
     private const int MetricsMax = 64;
     private const int LabelsMax = 32;
 
-    /// <summary>A metric is named if it has at least this part of the refused samples.</summary>
+    /// <summary>A metric is named in the problem if it has at least 1 in this many of the rejected samples.</summary>
     private const int ShareDivisor = 100;
 
-    /// <summary>The problem lasts for this many of the longest gaps between refusals, which are scrape intervals.
-    /// </summary>
+    /// <summary>The problem is shown for this multiple of the longest gap between rejections, which is usually the
+    /// scrape interval.</summary>
     private const double GapsShown = 2.5;
 
-    /// <summary>Outlasts the default scrape interval, before any gap is known.</summary>
+    /// <summary>The minimum time for which the problem is shown. It outlasts the default scrape interval, for when no
+    /// gap is known yet.</summary>
     private static readonly TimeSpan ShownMin = TimeSpan.FromSeconds(90);
 
     /// <summary>A longer gap separates two floods, because scrape intervals rarely exceed five minutes.</summary>
@@ -32,7 +34,7 @@ internal sealed class SeriesGrowth(bool countsLabels)
     private readonly Dictionary<string, LabelSketches> _labels = new(StringComparer.Ordinal);
     private long _refused;
     private string _family = "";
-    private string _name = ""; // the family, once it has shown several names
+    private string _name = ""; // the metric's name, or its family once several names were seen
     private bool _hasParts;
     private TimeSpan? _refusedAt;
     private TimeSpan? _familyRefusedAt;
@@ -86,7 +88,8 @@ internal sealed class SeriesGrowth(bool countsLabels)
         }
     }
 
-    /// <summary>Called once a minute, so that a later flood soon outweighs an earlier one.</summary>
+    /// <summary>Reduces the counts to a quarter. Called once a minute, so that a later flood soon outweighs an earlier
+    /// one.</summary>
     public void Decay()
     {
         _refused /= 4;
@@ -108,8 +111,8 @@ internal sealed class SeriesGrowth(bool countsLabels)
 
     private bool IsRecent(TimeSpan? age) => age < ShownMin || age < _gap * GapsShown;
 
-    /// <summary>The algorithm of Misra and Gries: a metric with more than one in <see cref="MetricsMax"/> of the
-    /// samples stays in the table.</summary>
+    /// <summary>Counts a rejected sample with the Misra-Gries algorithm: a metric with more than one in
+    /// <see cref="MetricsMax"/> of the samples stays in the table.</summary>
     private void Count(ReadOnlySpan<char> family)
     {
         _refused++;
@@ -131,7 +134,7 @@ internal sealed class SeriesGrowth(bool countsLabels)
         var current = _refusedByMetric.GetValueOrDefault(_family);
         var most = _refusedByMetric.Count > 0 ? _refusedByMetric.MaxBy(one => one.Value) : default;
         var isSpread = most.Value * ShareDivisor < _refused;
-        // Two similar floods must not take turns in the problem.
+        // Switch only at twice the count, so that the problem does not alternate between two similar floods.
         var family = isSpread ? "" : most.Value > 2 * current ? most.Key : _family;
         if (family == _family) return;
         _family = family;
@@ -154,7 +157,7 @@ internal sealed class SeriesGrowth(bool countsLabels)
         if (hasPlace) sketches.Known.Add(hash);
     }
 
-    /// <param name="Known">The values in series that have a place.</param>
+    /// <param name="Known">The label's values in admitted series.</param>
     private sealed record LabelSketches(HyperLogLog All, HyperLogLog Known)
     {
         public (string Name, long Values, long NewValues) Estimate(string name)

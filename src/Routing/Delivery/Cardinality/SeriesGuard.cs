@@ -5,22 +5,23 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Cardinality;
 
 /// <summary>Endpoints that get the same samples.</summary>
-/// <param name="DefaultTenant">Where they put series without a tenant; "" if they differ.</param>
+/// <param name="DefaultTenant">The tenant that the endpoints use for series without one; empty if they use different
+/// tenants.</param>
 internal sealed record EndpointGroup(IReadOnlyList<string> Names, string DefaultTenant);
 
 /// <summary>The <c>series_guard</c> of one component. It keeps its limiters across reloads and restarts, and counts the
-/// minutes after which series free their places.</summary>
-/// <remarks>Minutes are counted as they pass, one at a time, so neither a stop, a frozen process nor a step of the
-/// clock frees a place. Sources never take the lock, which is held while the file is written.</remarks>
-/// <param name="file">Null: nothing is stored.</param>
-/// <param name="isBlocked">Whether sources wait for the node.</param>
+/// minutes after which idle series expire.</summary>
+/// <remarks>Minutes are counted one at a time as they pass, so downtime, a frozen process or a clock jump makes no
+/// series expire. Sources never take the lock, which is held while the file is written.</remarks>
+/// <param name="file">The file for the known series; null if they are not stored.</param>
+/// <param name="isBlocked">Returns whether the node is applying backpressure to its sources.</param>
 internal sealed class SeriesGuard(
     string component, ISeriesFile? file, Func<bool> isBlocked, IProcessLog log, TimeProvider time)
 {
     /// <summary>During a flood, changes are saved this many times sooner.</summary>
     private const int ContestedDivisor = 16;
 
-    /// <summary>Lets the scrape that made a change finish.</summary>
+    /// <summary>The delay before a change is saved, which lets the scrape that caused it finish.</summary>
     private static readonly TimeSpan SaveDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>The gap between two saves doubles up to this.</summary>
@@ -31,7 +32,7 @@ internal sealed class SeriesGuard(
     private volatile LimitedGroup[] _groups = [];
     private volatile Fault? _unsaved;
     private bool? _isOn;
-    private bool _mustSave; // although no limiter has changed
+    private bool _mustSave; // a save is needed even if no limiter has changed
     private long? _minute; // null while there are no series
     private TimeSpan? _changedAt;
     private TimeSpan _savedAt;
@@ -76,7 +77,7 @@ internal sealed class SeriesGuard(
         while (true) await _changed.WaitAsync(Review(), time, cancel);
     }
 
-    /// <summary>Saves what has changed, at once.</summary>
+    /// <summary>Saves any unsaved changes now.</summary>
     public void Flush()
     {
         lock (_gate)
@@ -149,8 +150,8 @@ internal sealed class SeriesGuard(
         return [.. stored.Select(one => new LimitedGroup(one.Endpoints, CreateLimiter(one.Tenants, options)))];
     }
 
-    /// <summary>A group continues the series that one of its endpoints had, or else those of endpoints that are gone,
-    /// as after a change of the URL.</summary>
+    /// <summary>Assigns limiters to new groups. A group inherits the known series of one of its endpoints, or else
+    /// those of removed endpoints, as after a change of the URL.</summary>
     private void Regroup(SeriesGuardOptions options, IReadOnlyList<EndpointGroup> groups)
     {
         var configured = groups.SelectMany(one => one.Names).ToHashSet(StringComparer.Ordinal);

@@ -8,15 +8,15 @@ internal enum SeriesChange : byte
     None,
     Changed,
 
-    /// <summary>They have changed, and a flood competes for their places.</summary>
+    /// <summary>The known series have changed, and new series are being rejected at the limit.</summary>
     Contested,
 }
 
-/// <summary>Applies <c>series_guard</c> to the endpoints that get the same samples: it has their known series, by
-/// tenant.</summary>
-/// <remarks>Any thread. It takes its lock once for each batch and tenant.</remarks>
+/// <summary>Applies <c>series_guard</c> to a group of endpoints that get the same samples, and holds their known series
+/// by tenant.</summary>
+/// <remarks>Thread-safe. It takes its lock once for each batch and tenant.</remarks>
 /// <param name="stored">The series to begin with, by tenant.</param>
-/// <param name="changed">Called when <see cref="Change"/> has risen. It must not wait.</param>
+/// <param name="changed">Called when <see cref="Change"/> has risen. It must not block.</param>
 internal sealed class SeriesLimiter(
     IReadOnlyDictionary<string, ulong[]> stored, SeriesGuardOptions options, Action changed, TimeProvider time)
 {
@@ -43,8 +43,9 @@ internal sealed class SeriesLimiter(
         }
     }
 
-    /// <summary>Known series keep their places, also above a lowered limit.</summary>
-    /// <param name="defaultTenant">Where the endpoints put series without a tenant; "" if they differ.</param>
+    /// <summary>Applies new options. Known series stay admitted, even if they exceed a lowered limit.</summary>
+    /// <param name="defaultTenant">The tenant that the endpoints use for series without one; empty if they use
+    /// different tenants.</param>
     public void Configure(SeriesGuardOptions next, string defaultTenant)
     {
         lock (_gate)
@@ -57,7 +58,7 @@ internal sealed class SeriesLimiter(
     }
 
     /// <summary>Sets the verdict of each sample.</summary>
-    /// <param name="selection">Not empty.</param>
+    /// <param name="selection">The samples to decide on; must not be empty.</param>
     public void Decide(SeriesAdmission source, in SeriesSelection selection)
     {
         lock (_gate)
@@ -78,8 +79,9 @@ internal sealed class SeriesLimiter(
         changed();
     }
 
-    /// <summary>Counts one minute.</summary>
-    /// <param name="isBlocked">Sources wait for the node, so a tenant's silence says nothing about its series.</param>
+    /// <summary>Ages all series by one minute, and removes those that have expired.</summary>
+    /// <param name="isBlocked">Whether sources are under backpressure. The series of a tenant without samples then do
+    /// not age.</param>
     public void Age(bool isBlocked)
     {
         lock (_gate)
@@ -109,7 +111,7 @@ internal sealed class SeriesLimiter(
         }
     }
 
-    /// <returns>One for each tenant that lately had series refused.</returns>
+    /// <returns>One fault for each tenant that recently had series rejected.</returns>
     public List<Fault> FindFaults()
     {
         lock (_gate)
@@ -128,8 +130,9 @@ internal sealed class SeriesLimiter(
         }
     }
 
-    /// <summary>The series of the default tenant are kept under "", whether they name it or not. Those that do not
-    /// name it move to the next one, and nothing tells the two apart, so both tenants keep all of them.</summary>
+    /// <summary>Changes the default tenant. Its series are kept under "", whether or not they name the tenant
+    /// explicitly. Only the series that do not name it move to the new default tenant, but the two kinds cannot be
+    /// distinguished, so both tenants keep all of them.</summary>
     private void ChangeDefaultTenant(string next)
     {
         var unnamed = _tenants.GetValueOrDefault("")?.Known.ToArray() ?? [];
@@ -162,7 +165,7 @@ internal sealed class SeriesLimiter(
         /// <summary>Null unless series were refused lately.</summary>
         public SeriesGrowth? Growth { get; set; }
 
-        /// <summary>In the current minute.</summary>
+        /// <summary>Whether the tenant had samples in the current minute.</summary>
         public bool HasSamples { get; set; }
 
         public bool IsUnsaved { get; set; }

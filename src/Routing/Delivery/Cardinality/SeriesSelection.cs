@@ -4,17 +4,18 @@ namespace Weir.Routing.Delivery.Cardinality;
 
 internal enum SeriesVerdict : byte
 {
-    /// <summary>The series has a place, or needs none.</summary>
+    /// <summary>The series is admitted, or is exempt from the limit.</summary>
     Passed,
 
-    /// <summary>The series is new, and gets no place.</summary>
+    /// <summary>The series is new, and is not admitted.</summary>
     Refused,
 
-    /// <summary>A staleness marker or an exemplar of a series without a place. It would create the series.</summary>
+    /// <summary>The sample is a staleness marker or an exemplar of a series that is not admitted. Sending it would
+    /// create the series.</summary>
     Orphaned,
 }
 
-/// <param name="Index">Of the sample in its batch.</param>
+/// <param name="Index">The sample's index in its batch.</param>
 internal record struct SelectedSample(int Index, SeriesVerdict Verdict);
 
 /// <summary>The samples of a batch that go to one tenant, in order.</summary>

@@ -1,11 +1,11 @@
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>The series that have a place, each with the minutes since its last sample.</summary>
+/// <summary>The set of admitted series, each with the minutes since its last sample.</summary>
 /// <remarks>Not thread-safe. A hash table with linear probing, at 11 to 16 bytes a series. A slot has the upper 56 bits
 /// of the series' hash, and its age plus one in the low byte; 0 is an empty slot.</remarks>
 internal sealed class SeriesSet(int capacity = 0)
 {
-    /// <summary>Minutes without a sample after which a series frees its place.</summary>
+    /// <summary>Minutes without a sample after which a series expires.</summary>
     public const int IdleMinutesMax = 20;
 
     private const ulong AgeBits = 0xff;
@@ -19,7 +19,7 @@ internal sealed class SeriesSet(int capacity = 0)
 
     public bool Contains(ulong hash) => Find(hash) != 0;
 
-    /// <summary>Notes a sample of a known series.</summary>
+    /// <summary>Resets the age of a series. Returns false if the series is not in the set.</summary>
     public bool TryRefresh(ulong hash)
     {
         ref var slot = ref Find(hash);
@@ -54,7 +54,7 @@ internal sealed class SeriesSet(int capacity = 0)
         if (expired > 0) Rebuild(Count);
     }
 
-    /// <returns>Hashes whose low byte is 0.</returns>
+    /// <returns>The hashes of all series, with the low byte set to 0.</returns>
     public ulong[] ToArray()
     {
         var hashes = new ulong[Count];

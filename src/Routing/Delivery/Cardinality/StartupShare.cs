@@ -2,8 +2,8 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>Limits the places that one target takes until the guard has seen the other targets. Otherwise a flood
-/// that is scraped first would take all of them, and keep them.</summary>
+/// <summary>Limits how much of the series limit one scrape target can use until the guard has seen the other targets.
+/// Otherwise a flooding target that is scraped first would use up the whole limit, and keep it.</summary>
 /// <remarks>It only holds back a scrape that, at its rate so far, cannot fit into the limit anyway.</remarks>
 internal sealed class StartupShare
 {
@@ -12,13 +12,13 @@ internal sealed class StartupShare
     private const int TargetDivisor = 2;
 
     private ScrapePart _part = new(1, 1);
-    private double _start; // of the first part of this scrape that the guard saw
+    private double _start; // where in this scrape the first part that the guard saw begins
     private string _metric = "";
     private string? _heldMetric;
     private bool _isAllHeld;
     private long _takenByMetric;
-    private long _taken; // in this scrape
-    private long _held; // in this scrape
+    private long _taken; // series admitted in this scrape
+    private long _held; // series held back in this scrape
     private int _free;
 
     public void Begin(ScrapePart part)

@@ -67,7 +67,7 @@ internal sealed record StoredSeries(IReadOnlyList<string> Endpoints, IReadOnlyDi
         writer.Write(bytes);
     }
 
-    /// <param name="bytesEach">The least size of one of the items that follow.</param>
+    /// <param name="bytesEach">The minimum size of each of the items that follow.</param>
     private static int ReadCount(ref ReadOnlySpan<byte> rest, int bytesEach)
     {
         if (!BinaryPrimitives.TryReadUInt32LittleEndian(rest, out var count)

@@ -17,7 +17,8 @@ internal sealed class CommitCut(PositionLedger ledger)
     private readonly Dictionary<SourceKey, long> _completeUpTo = [];
     private readonly HashSet<FragmentKey> _blocked = [];
     private readonly HashSet<FragmentKey> _blockedTenants = [];
-    private (SourceKey? Source, long CompleteUpTo) _last; // the fragments of a thousand tenants often have one source
+    // Caches the last lookup, because the fragments of a thousand tenants often have one source.
+    private (SourceKey? Source, long CompleteUpTo) _last;
 
     /// <summary>Moves the ready fragments from <paramref name="sealedFragments"/> to <paramref name="ready"/>. The
     /// rest stays, in order.</summary>
@@ -33,7 +34,7 @@ internal sealed class CommitCut(PositionLedger ledger)
         // repeated until nothing changes.
         var waiting = new bool[sealedFragments.Count];
         while (MarkWaiting(sealedFragments, waiting)) { }
-        _held.Clear(); // or the checkpoints would survive the garbage collection after the commit
+        _held.Clear(); // otherwise the checkpoints would survive the garbage collection after the commit
 
         var kept = 0;
         for (var i = 0; i < waiting.Length; i++)

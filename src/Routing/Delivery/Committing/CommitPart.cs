@@ -14,8 +14,8 @@ internal sealed class CommitPart(List<PendingFragment> fragments, List<Checkpoin
     private readonly Dictionary<SourceKey, long> _rest = FirstIn(fragments, count);
 
     /// <summary>For each source, the last position before its lines in the other fragments.</summary>
-    /// <param name="room">Empty, and left so. For thousands of sources a new one would call for a full
-    /// collection.</param>
+    /// <param name="room">A scratch dictionary, which must be empty and is left empty. With thousands of sources,
+    /// allocating a new one would cause a full garbage collection.</param>
     public SourcePosition[] GetPositions(Dictionary<SourceKey, SourcePosition> room)
     {
         foreach (var checkpoint in ready)
@@ -45,8 +45,9 @@ internal sealed class CommitPart(List<PendingFragment> fragments, List<Checkpoin
 
     /// <summary>Finds an end for the part. All lines of a source after the end must be later than its lines before it.
     /// Otherwise a crash between two parts would repeat lines.</summary>
-    /// <param name="countMax">Most fragments that the caller wants.</param>
-    /// <returns>This number or less; more when the first fragments cannot be separated.</returns>
+    /// <param name="countMax">The most fragments that the caller wants in the part.</param>
+    /// <returns>The number of fragments in the part. It exceeds <paramref name="countMax"/> only if the first fragments
+    /// cannot be separated.</returns>
     public static int EndOf(List<PendingFragment> fragments, int countMax)
     {
         if (countMax >= fragments.Count) return fragments.Count;
@@ -61,8 +62,8 @@ internal sealed class CommitPart(List<PendingFragment> fragments, List<Checkpoin
         return end;
     }
 
-    /// <returns>For each index, how many sources have lines on both sides of it that cannot be separated: the
-    /// difference to the index before.</returns>
+    /// <returns>A difference array. Its sum up to an index is the number of sources whose lines before and after that
+    /// index cannot be separated.</returns>
     private static int[] CountJoined(List<PendingFragment> fragments)
     {
         var sources = new Dictionary<SourceKey, List<(int Index, long First, long LastSoFar)>>();

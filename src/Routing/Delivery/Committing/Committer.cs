@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Committing;
 
-/// <summary>The inbox of <see cref="CommitterLoop"/>. It collects what is to be committed. Any
-/// thread can use it.</summary>
+/// <summary>The inbox of <see cref="CommitterLoop"/>. It collects the fragments, positions and acknowledgements to
+/// commit. Thread-safe.</summary>
 internal sealed class Committer : ISourcePositions
 {
     /// <summary>This many sealed bytes are committed without waiting for more.</summary>
@@ -21,14 +21,14 @@ internal sealed class Committer : ISourcePositions
     private readonly Lock _gate = new();
     private readonly ByteGate _room = new(PendingBytesMax, PendingCountMax);
 
-    // Under the lock.
+    // These fields are guarded by the lock.
     private readonly List<PendingFragment> _submitted = [];
     private readonly List<TaskCompletionSource> _flushes = [];
     private readonly List<Step> _steps = [];
     private readonly PendingAcknowledgements _acknowledged = new();
     private readonly List<SourceKey> _forgotten = [];
     private long _submittedBytes;
-    private bool _isAwaited; // somebody waits for the submitted fragments, or for held lines
+    private bool _isAwaited; // a sender waits for the commit of submitted fragments or held lines
     private bool _isStopping;
 
     /// <param name="committed">Positions that are durable already.</param>
@@ -43,7 +43,7 @@ internal sealed class Committer : ISourcePositions
     /// <summary>Set when there is something to commit.</summary>
     public Signal Work { get; } = new();
 
-    /// <summary>Set when the commit should not wait for more.</summary>
+    /// <summary>Set when the next commit should start without waiting for more data.</summary>
     public Signal Urgent { get; } = new();
 
     /// <summary>Positions and checkpoints of all sources.</summary>
@@ -73,7 +73,8 @@ internal sealed class Committer : ISourcePositions
         if (changesDue) Urgent.Set();
     }
 
-    /// <summary>Commits soon, without waiting for a group. Never waits itself.</summary>
+    /// <summary>Queues acknowledgements and dead letters, which are committed soon without waiting for more data. Never
+    /// blocks.</summary>
     public void Acknowledge(IReadOnlyList<Acknowledgement> acknowledged, IReadOnlyList<DeadLetter> letters)
     {
         lock (_gate) _acknowledged.Add(acknowledged, letters);
@@ -99,9 +100,10 @@ internal sealed class Committer : ISourcePositions
         await flushed.Task;
     }
 
-    /// <summary>Runs something that changes the spool, between two commits.</summary>
-    /// <exception cref="IOException">The step has failed, also by another exception.</exception>
-    /// <param name="afterAcknowledgements">The spool has all earlier acknowledgements when the step runs.</param>
+    /// <summary>Runs a step that changes the spool, between two commits.</summary>
+    /// <exception cref="IOException">The step failed. Other exception types are converted to this one.</exception>
+    /// <param name="afterAcknowledgements">If true, all earlier acknowledgements are written to the spool before the
+    /// step runs.</param>
     public async ValueTask RunBetweenCommitsAsync(
         Func<ValueTask> run, CancellationToken cancel, bool afterAcknowledgements = false)
     {
@@ -113,7 +115,8 @@ internal sealed class Committer : ISourcePositions
         await step.Done.Task;
     }
 
-    /// <summary>Makes the loop commit what it has, and return. The builders have ended before.</summary>
+    /// <summary>Makes the loop commit all pending work and then return. Call it after the builders have
+    /// stopped.</summary>
     public void Stop()
     {
         lock (_gate) _isStopping = true;
@@ -143,8 +146,8 @@ internal sealed class Committer : ISourcePositions
         Work.Set();
     }
 
-    /// <summary>Takes everything for the next commit.</summary>
-    /// <returns>Whether the loop ends after it.</returns>
+    /// <summary>Moves all pending work into the given collections, for the next commit.</summary>
+    /// <returns>Whether the loop should stop after this commit.</returns>
     public bool TakeAll(
         List<PendingFragment> fragments, PendingAcknowledgements acknowledged, List<SourceKey> forgotten,
         List<TaskCompletionSource> flushes)
@@ -161,13 +164,13 @@ internal sealed class Committer : ISourcePositions
         }
     }
 
-    /// <summary>Whether a commit should not wait for its time, and whether fragments wait for one.</summary>
+    /// <summary>Returns whether the next commit is urgent, and whether any fragments are waiting for it.</summary>
     public (bool IsUrgent, bool HasFragments) Look()
     {
         lock (_gate) return (IsUrgent, _submitted.Count > 0);
     }
 
-    /// <returns>False when something else is urgent too. Nothing was taken.</returns>
+    /// <returns>False if there are no acknowledgements, or other work is urgent too. Nothing is taken then.</returns>
     public bool TryTakeAcknowledged(PendingAcknowledgements acknowledged)
     {
         lock (_gate)
@@ -178,7 +181,7 @@ internal sealed class Committer : ISourcePositions
         }
     }
 
-    /// <param name="acknowledged">Gets what was acknowledged before the steps.</param>
+    /// <param name="acknowledged">Receives the acknowledgements that were queued before the steps.</param>
     public Step[] TakeSteps(PendingAcknowledgements acknowledged)
     {
         lock (_gate)
@@ -202,13 +205,13 @@ internal sealed class Committer : ISourcePositions
         }
     }
 
-    /// <summary>Whether builders may submit more than the limit.</summary>
+    /// <summary>Lifts or restores the limit on the bytes that builders may submit.</summary>
     public void AdmitAll(bool isOpen) => _room.Lift(isOpen);
 
-    /// <summary>The fragment is durable and makes room for another one.</summary>
+    /// <summary>Releases a fragment's share of the pending limit, once the fragment is durable.</summary>
     public void Free(Fragment fragment) => _room.Exit(fragment.BytesHeld);
 
-    /// <summary>Read it under the lock.</summary>
+    /// <summary>Whether the next commit must start now. Read it under the lock.</summary>
     private bool IsUrgent =>
         _isAwaited || _submittedBytes >= GroupBytes || _flushes.Count + _steps.Count > 0 || _isStopping;
 
@@ -224,6 +227,6 @@ internal sealed class Committer : ISourcePositions
         Urgent.Set();
     }
 
-    /// <summary>What runs between two commits, and the task of who waits for it.</summary>
+    /// <summary>An action that runs between two commits, and the task that its caller awaits.</summary>
     public readonly record struct Step(Func<ValueTask> RunAsync, bool AfterAcknowledgements, TaskCompletionSource Done);
 }

@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Committing;
 
-/// <summary>Events between a source's batch and the spool.</summary>
+/// <summary>The log messages, metrics and faults of the committer.</summary>
 internal sealed class CommitterEvents(NodeEvents node)
 {
     private static readonly double[] CommitSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
