@@ -22,8 +22,8 @@ internal sealed class CommitterLoop(
     /// quiet time is committed at once.</summary>
     private static readonly TimeSpan GroupInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The same for commits that have only positions, because all lines were dropped. After a crash these
-    /// lines are read and dropped again.</summary>
+    /// <summary>The shortest time between commits that have only positions, because all their lines were dropped. After
+    /// a crash, these lines are read and dropped again.</summary>
     public static readonly TimeSpan PositionsInterval = TimeSpan.FromSeconds(1);
 
     // When a fragment has waited this long for other builders, or this many bytes wait, all builders seal at once. That
@@ -33,21 +33,22 @@ internal sealed class CommitterLoop(
     private const int CutAttemptsMax = 3;
     private static readonly TimeSpan CutPause = TimeSpan.FromMilliseconds(5);
 
-    // After this time something holds a checkpoint for good. Storing lines twice after a crash is better than
-    // a lane that stops.
+    // After this long, assume that a checkpoint will never be released, and commit without its position. Duplicating
+    // lines after a crash is better than a stalled lane.
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan FullRetryInterval = TimeSpan.FromSeconds(1);
 
-    // A stop does not wait for a broken disk. What is not committed is read or sent again after the next start.
+    // Shutdown does not wait for a broken disk. Uncommitted data is read or sent again after the next start.
     private const int StopAttemptsMax = 5;
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(30));
 
     private readonly CommitterEvents _events = new(events);
     private readonly CommitCut _cut = new(inbox.Positions);
 
-    // Empty between two commits.
+    // Scratch collections, which are empty between two commits.
     private readonly Dictionary<SourceKey, SourcePosition> _positions = [];
-    private readonly LedgerNotes _sums = new(); // each batch has a note for each tenant: megabytes a commit
+    // Sums the notes: with one per batch and tenant, a commit would otherwise have megabytes of them.
+    private readonly LedgerNotes _sums = new();
 
     // Taken from the inbox, and kept until a commit succeeds.
     private readonly List<PendingFragment> _waiting = [];
@@ -60,22 +61,23 @@ internal sealed class CommitterLoop(
     private readonly List<TaskCompletionSource> _flushes = [];
     private readonly Queue<Committer.Step> _steps = new();
     private long? _waitingSince;
-    private long? _groupedAt; // when fragments or positions were last looked through for a commit
+    private long? _groupedAt; // when fragments or positions were last considered for a commit
     private int _failures;
     private SpoolLimit? _full;
     private bool _isStopping;
-    private bool _hasSealedAll; // in this round, for the flushes
+    private bool _hasSealedAll; // all builders were sealed in this round, as flushes require
 
-    /// <summary>Called for each fragment before it is stored; it may give it other endpoints.</summary>
+    /// <summary>Called for each fragment before it is stored. It may change the fragment's endpoints.</summary>
     public Action<Fragment>? Storing { get; init; }
 
-    /// <summary>Observes each fragment of a builder once it is durable. It must not block or keep it.</summary>
+    /// <summary>Called for each builder's fragment once it is durable. It must not block or keep the
+    /// fragment.</summary>
     public Action<Fragment>? Stored { get; set; }
 
     /// <summary>Called after each round, in which backlogs may have grown or shrunk.</summary>
     public Action? Turned { get; init; }
 
-    /// <summary>Runs until it is stopped or cancelled. After a fault it goes on with what it had.</summary>
+    /// <summary>Runs until it is stopped or cancelled. A run after a fault resumes the pending work.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         events.Ledger.RequestCommit = inbox.Work.Set;
@@ -92,7 +94,7 @@ internal sealed class CommitterLoop(
             {
                 _failures++;
                 _events.CommitterFaulted();
-                inbox.Work.Set(); // the next run continues with what this one has taken
+                inbox.Work.Set(); // the next run resumes the work that this run has taken
             }
         }
 
@@ -124,8 +126,7 @@ internal sealed class CommitterLoop(
     }
 
     /// <summary>Waits until a commit is due. Meanwhile it commits acknowledgements.</summary>
-    /// <remarks>They need no sync of the disk, and a killed process would send again what it
-    /// had not committed.</remarks>
+    /// <remarks>Acknowledgements need no disk sync, and a kill before their commit causes a resend.</remarks>
     private async ValueTask WaitForGroupAsync(CancellationToken cancel)
     {
         while (UntilDue() is var left && left > TimeSpan.Zero)
@@ -181,7 +182,7 @@ internal sealed class CommitterLoop(
             }
             finally
             {
-                // The supervisor gets any other exception, and the step's caller recovers as from a disk failure.
+                // Other exceptions go to the supervisor. The step's caller handles them like a disk failure.
                 if (!step.Done.Task.IsCompleted)
                     step.Done.TrySetException(new IOException("the committer crashed: see the node's log"));
             }
@@ -192,7 +193,7 @@ internal sealed class CommitterLoop(
     private async ValueTask ChooseAsync(bool stopping, CancellationToken cancel)
     {
         _hasSealedAll = false;
-        if (_full is not null && !stopping) return; // first the fragments that did not fit before
+        if (_full is not null && !stopping) return; // first commit the fragments that did not fit earlier
         _hasSealedAll = _flushes.Count > 0;
         var first = _round.Count;
         if (_flushes.Count > 0) await SealAllAsync(cancel);
@@ -329,7 +330,7 @@ internal sealed class CommitterLoop(
             }
             catch (SpoolFullException) when (_isStopping && count > 0)
             {
-                // Losses, and what sources know to be unread, need no room and must outlast the stop.
+                // Losses, and records of unread input, need no spool space and must survive the shutdown.
                 await CommitFirstAsync(0, cancel);
                 throw;
             }

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Committing;
 
-/// <summary>Holds back new batches while it is down: while all builders seal for one commit, or while
-/// there is no endpoint.</summary>
+/// <summary>A gate at which callers wait while it is down (closed). For example, it holds back new batches while all
+/// builders seal for one commit.</summary>
 internal sealed class PauseGate(bool isDown = false)
 {
     private readonly Lock _gate = new();
@@ -23,7 +23,7 @@ internal sealed class PauseGate(bool isDown = false)
         }
     }
 
-    /// <summary>Returns at once while it is up.</summary>
+    /// <summary>Waits until the gate is raised. Returns at once if it is up.</summary>
     public async ValueTask PassAsync(CancellationToken cancel)
     {
         TaskCompletionSource raised;

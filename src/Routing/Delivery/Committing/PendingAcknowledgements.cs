@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Committing;
 
-/// <summary>Pushes that endpoints accepted or refused, until the spool has stored that.</summary>
+/// <summary>Holds the acknowledgements and dead letters of finished pushes until the spool has stored them.</summary>
 internal sealed class PendingAcknowledgements
 {
     private readonly List<Acknowledgement> _taken = [];
@@ -15,8 +15,8 @@ internal sealed class PendingAcknowledgements
 
     public bool HasLetters => _refused.Count > 0;
 
-    /// <summary>The smallest part that can be committed alone: first everything without dead letters, then one push
-    /// after another. Null when nothing is left.</summary>
+    /// <summary>The next smallest transaction that can be committed alone: first all acknowledgements without dead
+    /// letters, then each rejected push separately. Null if nothing is left.</summary>
     public SpoolTransaction? First => _taken.Count > 0 ? new SpoolTransaction { Acknowledged = _taken }
         : _refused is [var (acknowledged, letters), ..]
             ? new SpoolTransaction { Acknowledged = acknowledged, DeadLetters = letters } : null;

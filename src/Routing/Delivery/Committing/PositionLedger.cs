@@ -18,11 +18,11 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
     private readonly List<Checkpoint> _noted = [];
     private long _sequence;
 
-    /// <summary>Called from any thread when a sender may wait for a position that no fragment brings to a commit.
-    /// </summary>
+    /// <summary>Called from any thread when a checkpoint changes held lines. A sender may be waiting for that commit,
+    /// and no fragment will trigger it.</summary>
     public Action? Awaited { get; init; }
 
-    /// <exception cref="PositionLostException">Earlier lines of the source were given up.</exception>
+    /// <exception cref="PositionLostException">Earlier lines of the source were abandoned.</exception>
     public Checkpoint Begin(SourcePosition position)
     {
         lock (_gate)
@@ -86,7 +86,7 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
     {
         lock (_gate)
         {
-            // Some lines were given up. The source reads everything after them again, so there is nothing to wait for.
+            // If lines were abandoned, the source reads everything after them again, so there is nothing to wait for.
             if (!_progress.TryGetValue(source, out var progress) || progress.IsLost) return long.MaxValue;
             foreach (var checkpoint in progress.Outstanding)
                 if (checkpoint.Holders > held.GetValueOrDefault(checkpoint)) return checkpoint.Sequence - 1;
@@ -192,7 +192,8 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
         /// <summary>A position was taken for a commit that is not durable yet.</summary>
         public bool IsCommitting { get; set; }
 
-        /// <summary>Lines were given up. The source has to resume before it makes another checkpoint.</summary>
+        /// <summary>Whether lines were abandoned. The source must then resume before it creates another
+        /// checkpoint.</summary>
         public bool IsLost { get; set; }
     }
 }

@@ -2,16 +2,16 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Delivery.Committing;
 
-/// <summary>A builder of fragments, as the barrier sees it.</summary>
+/// <summary>The part of a fragment builder that <see cref="SealBarrier"/> uses.</summary>
 internal interface ISealer
 {
-    /// <summary>Seals and submits what is open; returns when that is done.</summary>
+    /// <summary>Seals the open fragment, and returns once it is submitted to the committer.</summary>
     ValueTask SealAsync(CancellationToken cancel);
 }
 
 /// <summary>Seals the open fragments of all builders between two batches, so that they can go in one commit.</summary>
-/// <remarks>Sources pass it before each batch, builders register with it, the committer closes it. None of
-/// them knows another.</remarks>
+/// <remarks>Sources pass the barrier before each batch, builders register with it, and the committer closes it. They
+/// need no references to each other.</remarks>
 /// <seealso href="docs/decisions/0040-seal-barrier.md"/>
 internal sealed class SealBarrier
 {
@@ -39,7 +39,7 @@ internal sealed class SealBarrier
 
     public void Open() => _sources.Raise();
 
-    /// <summary>Makes each builder seal what it got so far; returns when all of it is submitted.</summary>
+    /// <summary>Makes each builder seal its open fragment, and returns once all fragments are submitted.</summary>
     public async ValueTask SealAsync(CancellationToken cancel)
     {
         ISealer[] builders;

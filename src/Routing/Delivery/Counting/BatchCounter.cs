@@ -28,7 +28,7 @@ internal sealed class BucketTally(LineCounter counter, string tenant, string gro
 
     public double Value { get; private set; }
 
-    /// <summary>The first streams; null unless the counter names them.</summary>
+    /// <summary>The first distinct streams of these lines; null unless the counter reports its streams.</summary>
     public List<LabelSet>? Streams { get; } = counter.Spec.NamesStreams ? [] : null;
 
     public void Add(double value, LabelSet stream)
@@ -46,10 +46,10 @@ internal sealed class BucketTally(LineCounter counter, string tenant, string gro
 internal sealed class BatchCounter(
     LineCounter[] counters, Keywords?[] keywords, KeywordIndex index, StreamLevels levels)
 {
-    /// <summary>Remembered pairs of a stream and a counter.</summary>
+    /// <summary>The most pairs of a stream and a counter whose selection result is cached.</summary>
     private const int SelectionsMax = 200_000;
 
-    /// <summary>Ends the name of metadata that is named like a label of its stream, as in Loki.</summary>
+    /// <summary>The suffix for metadata that has the same name as a label of its stream, as in Loki.</summary>
     private const string Extracted = "_extracted";
 
     private readonly FilterMatcher[] _matchers = [.. counters.Select(counter =>
@@ -62,16 +62,16 @@ internal sealed class BatchCounter(
     private readonly List<int> _found = [];
     private readonly ExampleLines _examples = new();
 
-    /// <summary>When a counter has to test a line of a stream.</summary>
+    /// <summary>The condition under which a counter has to test a stream's line.</summary>
     private enum Trigger : byte { Never, Always, Keyword, KeywordOrEscape }
 
-    /// <summary>Short-form counters get their bucket from the timestamp, as all others do, instead of bucket 0.
-    /// </summary>
+    /// <summary>If true, short-form counters choose their bucket by the line's timestamp, like all other counters,
+    /// instead of using bucket 0.</summary>
     public bool IsReplay { get; init; }
 
     /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>
     /// <param name="tenants">The tenant of each target.</param>
-    /// <returns>Valid until the next call.</returns>
+    /// <returns>The tallies of the batch. The collection is valid until the next call.</returns>
     public IReadOnlyCollection<BucketTally> Count(
         LogBatch batch, string destination, ReadOnlySpan<int> targetOf, string[] tenants)
     {
@@ -145,8 +145,8 @@ internal sealed class BatchCounter(
         return GroupKey.Create(labels, counter.Spec);
     }
 
-    /// <summary>Compares only the length and the first letter, because <c>trace.id</c> becomes <c>trace_id</c>.
-    /// </summary>
+    /// <summary>Whether the counter may group by a name in this metadata. It compares only the length and the first
+    /// letter, because names are normalized: <c>trace.id</c> becomes <c>trace_id</c>.</summary>
     private static bool IsGroupedBy(ReadOnlySpan<byte> metadata, CounterSpec spec)
     {
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
@@ -183,7 +183,7 @@ internal sealed class BatchCounter(
             !counter.Filter.Selects(stream) ? Trigger.Never
             : keywords[number] is not { } words || !words.AppliesTo(stream) ? Trigger.Always
             : words.MayBeEscaped ? Trigger.KeywordOrEscape : Trigger.Keyword)];
-        // The level of a stream's labels wins over that of any text.
+        // A level in the stream's labels overrides any level in the text.
         var needsLevels = LineLevels.OfStream(stream) is null && counters.Where((counter, number) =>
             triggers[number] != Trigger.Never
             && (counter.Filter.DetectsLevel || counter.Filter.Levels != LogFilter.AllLevels)).Any();
@@ -195,7 +195,7 @@ internal sealed class BatchCounter(
     {
         public StreamLevels.Follower? Follower { get; set; }
 
-        /// <summary>Of the stream's current line; null unless <see cref="NeedsLevels"/>.</summary>
+        /// <summary>The level of the stream's current line; null unless <see cref="NeedsLevels"/>.</summary>
         public LineLevel? Level { get; set; }
 
         public int[] Selected { get; } = List(Triggers, trigger => trigger != Trigger.Never);

@@ -3,7 +3,8 @@ namespace Weir.Routing.Delivery.Counting;
 /// <summary>Reads the wall clock, and notices when it was set or the machine was suspended. Not thread-safe.</summary>
 internal sealed class ClockWatch(TimeProvider time)
 {
-    /// <summary>A smaller step moves a window by at most two buckets.</summary>
+    /// <summary>The smallest clock step that is reported. A smaller step moves a window by at most two
+    /// buckets.</summary>
     private const long StepMsMin = 2000;
 
     /// <summary>A longer pause between the readings of the two clocks could look like a step.</summary>

@@ -2,7 +2,7 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The buckets of one series, in rising order.</summary>
+/// <summary>Operations on the time buckets of one series, which are kept in ascending order.</summary>
 internal static class CountBuckets
 {
     /// <returns>The index of the first bucket that is not before the given one.</returns>
@@ -47,17 +47,17 @@ internal static class CountBuckets
         series.Values.RemoveAt(0);
     }
 
-    /// <summary>For a series that is read from storage, where its buckets may be in any order.</summary>
+    /// <summary>Sorts the buckets of a series that was read from storage, where they may be in any order.</summary>
     public static void Sort(CountSeries series)
     {
         var sorted = series.Buckets.Zip(series.Lines, series.Values).OrderBy(one => one.First).ToList();
         for (var i = 0; i < sorted.Count; i++) (series.Buckets[i], series.Lines[i], series.Values[i]) = sorted[i];
     }
 
-    /// <returns>The number of buckets that is nearest to a step of the clock.</returns>
+    /// <returns>The clock step in buckets, rounded to the nearest whole number.</returns>
     public static long GetShift(long stepMs, long bucketMs) => (long)Math.Round((double)stepMs / bucketMs);
 
-    /// <param name="bucketMs">0 for an unknown counter, whose series stays as it is.</param>
+    /// <param name="bucketMs">The bucket width; 0 for an unknown counter, whose series is not changed.</param>
     public static void Shift(CountSeries series, long stepMs, long bucketMs)
     {
         var shift = bucketMs > 0 ? GetShift(stepMs, bucketMs) : 0;

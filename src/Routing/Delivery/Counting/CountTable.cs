@@ -2,27 +2,29 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The series of one counter and tenant. The evaluator resolves the destination, and leaves it empty.
-/// </summary>
+/// <summary>Identifies the series of one counter and tenant. On the evaluator, which has resolved the destination, that
+/// field is empty.</summary>
 internal readonly record struct CountPartition(string Counter, string Destination, string Tenant)
 {
     public static CountPartition Of(CountSeries series) => new(series.Counter, series.Destination, series.Tenant);
 }
 
-/// <summary>Counts by group and time bucket. When the table is full, the tenant that uses the most makes room for
-/// the others, and so does the largest counter of a tenant. Not thread-safe.</summary>
+/// <summary>Holds counts by group and time bucket. When the table is full, series are evicted from the tenant that uses
+/// the most space, or from a tenant's largest counter. Not thread-safe.</summary>
 internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int bucketsMax = CountLimits.BucketsMax)
 {
-    /// <summary>In a share, a series weighs as many buckets as the two limits allow it on average.</summary>
+    /// <summary>The weight of a series in buckets, for comparing usage: the average number of buckets that the two
+    /// limits allow per series.</summary>
     private const int SeriesWeight = CountLimits.BucketsMax / CountLimits.SeriesMax;
 
-    /// <summary>A partition gives up this part of its series at a time, so that it is sorted rarely.</summary>
+    /// <summary>An eviction removes one in this many series of a partition, so that the partition is rarely
+    /// sorted.</summary>
     private const int EvictedPart = 20;
 
     private readonly Dictionary<CountPartition, Share> _partitions = [];
     private readonly Dictionary<string, int> _tenantWeights = [];
 
-    /// <summary>Partitions that have found nobody to take room from, since the last removal of a series.</summary>
+    /// <summary>Partitions that found no larger partition to evict from, since a series was last removed.</summary>
     private readonly HashSet<CountPartition> _largest = [];
 
     private readonly HashSet<string> _overflowed = [];
@@ -60,7 +62,7 @@ internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int buck
         return counters;
     }
 
-    /// <returns>The series; null if a limit leaves the lines out.</returns>
+    /// <returns>The series; null if the lines were dropped at a limit.</returns>
     public CountSeries? Add(
         LineCounter counter, CountPartition partition, string group, long bucket, long lines, double value)
     {
@@ -84,7 +86,7 @@ internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int buck
         return series;
     }
 
-    /// <summary>Adds one bucket of a series from elsewhere, with its example.</summary>
+    /// <summary>Copies one bucket of a series from another table or a report, with the series' example.</summary>
     public void Copy(LineCounter counter, CountSeries source, int index)
     {
         var series = Add(
@@ -94,7 +96,7 @@ internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int buck
         series?.Node = source.Node;
     }
 
-    /// <summary>May be called while <see cref="All"/> is enumerated.</summary>
+    /// <summary>Removes a series. It is safe to call while <see cref="All"/> is being enumerated.</summary>
     public void Remove(CountSeries series)
     {
         var partition = CountPartition.Of(series);
@@ -106,7 +108,7 @@ internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int buck
     }
 
     /// <summary>Removes the buckets that have left their window, and the series of unknown counters.</summary>
-    /// <param name="late">Gets the removed buckets.</param>
+    /// <param name="late">The table that receives the removed buckets; null to drop them.</param>
     public void Expire(IReadOnlyDictionary<string, LineCounter> counters, long nowMs, CountTable? late = null)
     {
         foreach (var series in All)
@@ -129,8 +131,9 @@ internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int buck
         }
     }
 
-    /// <summary>Follows a step of the clock.</summary>
-    /// <param name="getBucketMs">By counter id; 0 leaves a series as it is.</param>
+    /// <summary>Shifts all buckets by a step of the wall clock, so that the counts keep their age.</summary>
+    /// <param name="getBucketMs">Returns the bucket width for a counter id. A width of 0 leaves the series
+    /// unchanged.</param>
     public void Shift(long stepMs, Func<string, long> getBucketMs)
     {
         if (LostUntilMs > 0) LostUntilMs += stepMs;
@@ -148,7 +151,7 @@ internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int buck
 
         LostUntilMs = Math.Max(LostUntilMs, timeMs);
         var giver = hasAllGroups ? null : FindLarger(partition);
-        // A group that is being counted must go on, or its alert would resolve.
+        // An existing group must keep counting, or its alert would resolve. Evict from its own partition if necessary.
         if (!isNewSeries) giver ??= partition;
         _overflowed.Add((giver ?? partition).Counter);
         if (giver is null) return false;

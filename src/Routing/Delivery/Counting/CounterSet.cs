@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The counters of a node, with the index of their keywords. Any thread.</summary>
+/// <summary>The counters of a node, with the index of their keywords. Thread-safe.</summary>
 internal sealed class CounterSet
 {
     private readonly LineCounter[] _counters;
@@ -10,10 +10,10 @@ internal sealed class CounterSet
     private readonly KeywordIndex _index;
     private readonly StreamLevels _levels = new();
 
-    /// <summary>At most one for each thread that has counted at the same time.</summary>
+    /// <summary>A pool with at most one instance for each thread that has counted concurrently.</summary>
     private readonly ConcurrentQueue<BatchCounter> _idle = new();
 
-    /// <param name="counters">At least one.</param>
+    /// <param name="counters">The counters; must not be empty.</param>
     public CounterSet(LineCounter[] counters)
     {
         _counters = counters;

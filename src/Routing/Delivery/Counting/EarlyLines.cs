@@ -7,14 +7,14 @@ namespace Weir.Routing.Delivery.Counting;
 internal sealed record EarlyBatch(
     LogBatch Lines, string Source, string Destination, int[] TargetOf, string[] Tenants, long ReadAt);
 
-/// <summary>The first lines of a node that has yet to get the counters. Not thread-safe.</summary>
+/// <summary>Buffers the first lines of a node that has not received its counters yet. Not thread-safe.</summary>
 internal sealed class EarlyLines
 {
     private long _bytes;
 
     public List<EarlyBatch> Batches { get; } = [];
 
-    /// <summary>The lines that did not fit.</summary>
+    /// <summary>The number of lines that did not fit.</summary>
     public long LeftOut { get; private set; }
 
     public void Add(LogBatch batch, string destination, ReadOnlySpan<int> targetOf, string[] tenants, long readAt)

@@ -15,9 +15,11 @@ internal sealed class ExampleLines
 
     private readonly ArrayBufferWriter<byte> _entry = new();
 
-    /// <param name="index">Of the matching line. The rest of its entry is looked for in the same batch.</param>
-    /// <param name="targetOf">A line of another target belongs to another tenant.</param>
-    /// <param name="text">The line as the rule's stages have left it.</param>
+    /// <param name="index">The index of the matching line. The rest of its entry is searched for in the same
+    /// batch.</param>
+    /// <param name="targetOf">The target of each line. Lines of other targets belong to other tenants, and are
+    /// skipped.</param>
+    /// <param name="text">The line's text after the rule's stages.</param>
     public string Create(LogBatch batch, int index, ReadOnlySpan<int> targetOf, ReadOnlySpan<byte> text)
     {
         // A rule that formats its lines chooses what its alerts show.
@@ -41,7 +43,7 @@ internal sealed class ExampleLines
         return Encoding.UTF8.GetString(plain.Bytes);
     }
 
-    /// <returns>Valid until the next call.</returns>
+    /// <returns>The lines of the entry, joined. The span is valid until the next call.</returns>
     private ReadOnlySpan<byte> Join(LogBatch batch, int index, ReadOnlySpan<int> targetOf)
     {
         ref var first = ref batch[index];

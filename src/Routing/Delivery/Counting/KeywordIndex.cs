@@ -17,7 +17,7 @@ internal sealed class KeywordIndex
     private readonly bool[] _isUsed = new bool[1 << HashBits];
     private readonly Probe?[] _probes = new Probe?[1 << HashBits];
 
-    /// <param name="keywords">By counter.</param>
+    /// <param name="keywords">The keywords of each counter; null for a counter that has none.</param>
     public KeywordIndex(IReadOnlyList<Keywords?> keywords)
     {
         var owners = keywords.SelectMany((one, counter) => (one?.Words ?? []).Select(word => (word, counter)));
@@ -33,7 +33,8 @@ internal sealed class KeywordIndex
         }
     }
 
-    /// <summary>Adds the counters that have a keyword in the text, unless they are in the list.</summary>
+    /// <summary>Adds to <paramref name="found"/> each counter that has a keyword in the text and is not listed
+    /// yet.</summary>
     public void Find(ReadOnlySpan<byte> text, List<int> found)
     {
         for (var at = Skip(text, 0); at <= text.Length - sizeof(uint); at = Skip(text, at + 2))
@@ -74,6 +75,6 @@ internal sealed class KeywordIndex
         _probes[Hash(piece)] = new Probe(piece, word, offset, counters, _probes[Hash(piece)]);
     }
 
-    /// <param name="Offset">Of the piece in the word.</param>
+    /// <param name="Offset">The position of the piece in the word.</param>
     private sealed record Probe(uint Piece, byte[] Word, int Offset, int[] Counters, Probe? Next);
 }

@@ -7,8 +7,10 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>ASCII texts of which every matching entry contains one, in any case, in its line or its metadata.</summary>
-/// <param name="MayBeEscaped">The filter decodes escapes, so the rule does not hold for lines that have some.</param>
+/// <summary>A prefilter for a rule: every matching entry contains one of these ASCII words, ignoring case, in its line
+/// or its metadata.</summary>
+/// <param name="MayBeEscaped">Whether the filter decodes escapes, so that a line with escapes can match without
+/// containing a word.</param>
 /// <param name="AppliesTo">False for a stream whose labels can satisfy the filter instead.</param>
 internal sealed record Keywords(string[] Words, bool MayBeEscaped, Func<LabelSet, bool> AppliesTo)
 {
@@ -36,7 +38,8 @@ internal sealed record Keywords(string[] Words, bool MayBeEscaped, Func<LabelSet
             filter.Texts.Select(text => new[] { Encoding.UTF8.GetString(text) })
                 .Concat(filter.Patterns.Select(FindInRegex)));
 
-    /// <summary>A parser copies its values from the line, until a stage rewrites the line or the labels.</summary>
+    /// <summary>Derives keywords from label filters. A parser copies its values from the line, so this is valid up to
+    /// the first stage that rewrites the line or the labels.</summary>
     private static IEnumerable<Keywords> FindInLabelFilters(LogQuery? query) =>
         from stage in (query?.Stages ?? []).TakeWhile(stage => stage is LineFilterStage or LabelFilterStage
             or JsonLineStage or LogfmtLineStage or RegexpCaptureStage or PatternCaptureStage)
@@ -72,7 +75,8 @@ internal sealed record Keywords(string[] Words, bool MayBeEscaped, Func<LabelSet
     private static string[] Join(IEnumerable<string[]> alternatives) =>
         alternatives.ToList() is var all && all.TrueForAll(IsUsable) ? [.. all.SelectMany(words => words)] : [];
 
-    /// <summary>Longer words are rarer. In a tie, the later one tends to be a value rather than a field name.</summary>
+    /// <summary>Chooses the candidate whose shortest word is longest, because longer words are rarer. A tie goes to the
+    /// later one, which tends to be a value rather than a field name.</summary>
     private static string[] Choose(IEnumerable<string[]> candidates) =>
         candidates.Where(IsUsable).Reverse().MaxBy(words => words.Min(word => word.Length)) ?? [];
 

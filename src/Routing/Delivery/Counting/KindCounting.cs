@@ -3,12 +3,12 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The counters of the <c>new</c> rules of a node. Any thread.</summary>
-/// <param name="counters">At least one.</param>
-/// <param name="report">Does not keep the list.</param>
+/// <summary>The counters of a node's <c>new</c> rules. Thread-safe.</summary>
+/// <param name="counters">The counters; must not be empty.</param>
+/// <param name="report">Receives the kinds that were found. It must not keep the list.</param>
 internal sealed class KindCounting(LineCounter[] counters, OpenEntries entries, Action<List<KindSighting>> report)
 {
-    /// <summary>At most one for each thread that has counted at the same time.</summary>
+    /// <summary>A pool with at most one instance for each thread that has counted concurrently.</summary>
     private readonly ConcurrentQueue<KindFinder> _idle = new();
 
     public OpenEntries Entries => entries;
@@ -25,7 +25,7 @@ internal sealed class KindCounting(LineCounter[] counters, OpenEntries entries, 
     }
 
     /// <inheritdoc cref="KindFinder.EndSilent"/>
-    /// <returns>Whether an entry still waits.</returns>
+    /// <returns>Whether an entry is still waiting for its next line.</returns>
     public bool EndSilent(ReadTime now, Func<string, bool> isBlocked, bool isLast)
     {
         if (!entries.IsAwaited) return false;

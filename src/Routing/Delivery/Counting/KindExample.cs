@@ -9,7 +9,7 @@ namespace Weir.Routing.Delivery.Counting;
 /// <summary>Describes a kind of error by its first entry.</summary>
 internal static class KindExample
 {
-    /// <summary>Characters of a whole example.</summary>
+    /// <summary>The maximum length of an example, in characters.</summary>
     public const int LengthMax = 1600;
 
     private const int LinesMax = 8, LineLengthMax = 300, HeadLengthMax = 900;
@@ -58,7 +58,8 @@ internal static class KindExample
 
     private static string Cut(string line) => FaultText.Cut(line.TrimEnd(), LineLengthMax);
 
-    /// <summary>Gives its lines back to a trace in a field of a record, or in the metadata of OpenTelemetry.</summary>
+    /// <summary>Returns the entry as multi-line text. A stack trace in a field of a structured record, or in
+    /// OpenTelemetry metadata, is expanded into lines.</summary>
     private static string Unfold(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         using var plain = PlainText.StripColours(entry);

@@ -9,8 +9,8 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Routing.Delivery.Counting;
 
 /// <summary>When a batch was read.</summary>
-/// <param name="WallMs">Since the epoch.</param>
-/// <param name="MonotonicMs">Measures silence.</param>
+/// <param name="WallMs">Milliseconds since the Unix epoch.</param>
+/// <param name="MonotonicMs">The monotonic clock, which measures how long a source has been silent.</param>
 internal readonly record struct ReadTime(long WallMs, long MonotonicMs)
 {
     public long Period => WallMs / CountLimits.KindPeriodMs;
@@ -18,7 +18,8 @@ internal readonly record struct ReadTime(long WallMs, long MonotonicMs)
 
 /// <summary>Joins lines into entries as a search does, and finds the kinds of those that match <c>new</c> rules. For
 /// one thread at a time.</summary>
-/// <remarks>Only the first entry of a kind in a period allocates, and an entry of more than a kilobyte.</remarks>
+/// <remarks>It allocates only for the first entry of a kind in a period, and for entries of more than a
+/// kilobyte.</remarks>
 internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
 {
     private const int PlansMax = 10_000;
@@ -28,11 +29,11 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     private readonly LogFilter[] _scopes = [.. counters.Select(counter => GetScope(counter.Filter))];
     private readonly LabelSetCache<StreamPlan> _plans = new(PlansMax);
 
-    /// <summary>The caller takes them, and clears the list.</summary>
+    /// <summary>The sightings found so far. The caller reads and then clears the list.</summary>
     public List<KindSighting> Found { get; } = [];
 
     /// <inheritdoc cref="BatchCounter.Count" path="/param"/>
-    /// <returns>Whether an entry has begun to wait for <see cref="EndSilent"/>, while none did.</returns>
+    /// <returns>True if an entry now waits for <see cref="EndSilent"/>, and none did before.</returns>
     public bool Read(
         LogBatch batch, string component, string destination, ReadOnlySpan<int> targetOf, string[] tenants,
         ReadTime now)
@@ -74,8 +75,9 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     }
 
     /// <summary>Ends the entries whose source has been silent for the longest pause within an entry.</summary>
-    /// <param name="isBlocked">Takes a source component. Its next line may be waiting for room.</param>
-    /// <param name="isLast">Ends all entries.</param>
+    /// <param name="isBlocked">Returns whether a source component is under backpressure, so that its next line may only
+    /// be delayed.</param>
+    /// <param name="isLast">If true, ends all entries.</param>
     public void EndSilent(ReadTime now, Func<string, bool> isBlocked, bool isLast)
     {
         entries.SetAwaited(false);
@@ -92,8 +94,9 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         }
     }
 
-    /// <summary>A service's first hour begins with its first line of any level or output, and a trace can have other
-    /// level labels than its first line.</summary>
+    /// <summary>Reduces a rule's filter to the services that it covers, without conditions on level or output stream. A
+    /// service's first hour begins with its first line of any kind, and a stack trace can have other level labels than
+    /// its first line.</summary>
     private static LogFilter GetScope(LogFilter filter)
     {
         return new LogFilter
@@ -106,7 +109,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         static bool Divides(string name) => name != "stream" && !LineLevels.IsField(name);
     }
 
-    /// <returns>Whether its entry waits for silence.</returns>
+    /// <returns>Whether the source's entry is waiting to be ended by silence.</returns>
     private static bool Leave(ref OpenEntry? open)
     {
         var isAwaited = open?.IsAwaited == true;
@@ -119,7 +122,8 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         counter, open.Origin.Destination, open.Origin.Tenant,
         new KindKey(ErrorFingerprint.Version, fingerprint, open.Service.Name), readAtMs);
 
-    /// <summary>On a host, the writers decide the tenant of a line that has none.</summary>
+    /// <summary>Whether a rule applies to a tenant. Lines without a tenant always pass, because on a host the writers
+    /// decide their tenant.</summary>
     private static bool Covers(LineCounter counter, string tenant) =>
         counter.Spec.Tenants.Count == 0 || tenant.Length == 0 || counter.Spec.Tenants.Contains(tenant);
 
@@ -140,7 +144,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         open.Read(entry.Timestamp, plan.Level, metadata, line);
         if (open.Continues)
         {
-            // The rest of an entry that silence has ended is no error of its own.
+            // Ignore further lines of an entry that was already ended by silence: they are not a separate error.
             if (open.Stream is null) return;
             open.Append(line);
             if (open.MayGrow) open.IsAwaited = GetPlan(open.Stream).Wants(open.Level);
@@ -154,7 +158,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         {
             if (isWanted) Match(open, plan, new(metadata, line, open.Level, entry.Timestamp, now.WallMs), now);
         }
-        else if (isWanted || open.Level < LineLevel.Warn) // its trace can still make it an error
+        else if (isWanted || open.Level < LineLevel.Warn) // a stack trace can still make the entry an error
         {
             open.Begin(entry, metadata, line, now.WallMs);
             open.IsAwaited = isWanted;
@@ -251,14 +255,16 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     }
 
     /// <summary>The results that depend only on a stream's labels.</summary>
-    /// <param name="Covering">The rules that cover its service.</param>
-    /// <param name="Selected">The numbers of the rules that can match its entries.</param>
-    /// <param name="Levels">Those that any of the selected rules wants, as in <see cref="LogFilter.Levels"/>.</param>
+    /// <param name="Covering">The rules that cover the stream's service.</param>
+    /// <param name="Selected">The indexes of the rules that can match the stream's entries.</param>
+    /// <param name="Levels">The levels that any selected rule matches, as a bit mask like
+    /// <see cref="LogFilter.Levels"/>.</param>
     private sealed record StreamPlan(LabelSet Stream, LineCounter[] Covering, int[] Selected, int Levels)
     {
         public ulong Key { get; } = EntrySource.GetKey(Stream);
 
-        /// <summary>Its scope, and the name under which evaluators of all releases remember its errors.</summary>
+        /// <summary>The service's scope, and the name under which evaluators of all releases remember its
+        /// errors.</summary>
         public ServiceIdentity Service { get; } = new(
             FaultText.Cut(ServiceIdentity.GetScope(Stream), CountLimits.ScopeLengthMax),
             FaultText.Cut(ServiceName.FindFormer(Stream) ?? ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax));
@@ -277,7 +283,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             return FaultText.Cut(workload ?? "", CountLimits.LabelLengthMax);
         }
 
-        /// <returns>"" if the service still has its name.</returns>
+        /// <returns>The service's current name; empty if it was not renamed.</returns>
         public string GetRenamedService(ReadOnlySpan<byte> metadata)
         {
             if (ServiceName.FindFormer(Stream, metadata) is null) return "";

@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The group of a series that reports a kind of error.</summary>
-/// <param name="Version">Of the fingerprint function on the reporting node.</param>
+/// <summary>The group key of a series that reports a kind of error.</summary>
+/// <param name="Version">The version of the fingerprint function on the reporting node.</param>
 /// <param name="Fingerprint">From <see cref="ErrorFingerprint.OfFormerEntry"/>. Null if the series only says that the
 /// service writes lines.</param>
 internal readonly record struct KindKey(int Version, ulong? Fingerprint, string Service)
@@ -16,7 +16,8 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
     /// <summary>A Compose project or a namespace. "" if the lines have none, and from a node before 0.10.0.</summary>
     public string Scope { get; init; } = "";
 
-    /// <summary>An evaluator of 0.5.0 must get the fingerprint that it remembers, if there was one.</summary>
+    /// <summary>Chooses the fingerprint to report. An evaluator of 0.5.0 must get the former fingerprint that it
+    /// remembers, if the entry has one.</summary>
     public static ulong GetFingerprint(
         LineCounter counter, in ErrorIdentity identity, ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
@@ -24,7 +25,8 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
         return former != 0 || counter.Spec.ListsDetails ? former : identity.Base;
     }
 
-    /// <summary>An evaluator before 0.10.0 ignores the key with a scope, and needs the one without.</summary>
+    /// <summary>Lists the keys that report a service. Both forms are sent, because an evaluator before 0.10.0 ignores
+    /// the key with a scope.</summary>
     public KindKey[] ListServiceKeys(string scope) => scope.Length == 0 ? [this] : [this, this with { Scope = scope }];
 
     public string Format()
@@ -54,7 +56,7 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
     }
 }
 
-/// <summary>What follows the fingerprint in a <see cref="KindKey"/>, each part after a comma.</summary>
+/// <summary>The comma-separated fields that follow the fingerprint in a <see cref="KindKey"/>.</summary>
 internal sealed class KindDetails(ErrorIdentity identity)
 {
     private const string Trace = "trace";
@@ -74,7 +76,8 @@ internal sealed class KindDetails(ErrorIdentity identity)
     /// <summary>The workload, if the lines are labelled with another name; otherwise "".</summary>
     public string Workload { get; init; } = "";
 
-    /// <param name="fields">With the fingerprint. Those of a later release are ignored.</param>
+    /// <param name="fields">All fields, starting with the fingerprint. Fields added by later releases are
+    /// ignored.</param>
     public static KindDetails? Parse(string[] fields) =>
         fields.Length >= 5 && Wording.TryParseHash(fields[1], out var hash)
         && Wording.TryParseHash(fields[2], out var family)
@@ -102,6 +105,7 @@ internal sealed record KindSighting(LineCounter Counter, string Destination, str
     /// <summary>From <see cref="KindExample"/>; "" if the rule keeps none.</summary>
     public string Example { get; init; } = "";
 
-    /// <summary>Its service has reported many kinds in this period, and must leave room for the others.</summary>
+    /// <summary>Whether the service has reported so many kinds in this period that it must leave room for other
+    /// services.</summary>
     public bool IsFlood { get; init; }
 }

@@ -41,7 +41,8 @@ internal sealed class LineCounter
 
     public LogFilter Filter { get; }
 
-    /// <summary>The short form, which counts a line by when it was read.</summary>
+    /// <summary>Whether the rule uses the short form, which counts a line by the time it was read instead of by its
+    /// timestamp.</summary>
     public bool IsByArrival => Spec.WindowMs > 0;
 
     public bool IsUnwrapped { get; }
@@ -62,7 +63,7 @@ internal sealed class LineCounter
         or "bytes_rate" or "absent_over_time" or "sum_over_time" or "avg_over_time" or "min_over_time"
         or "max_over_time";
 
-    /// <param name="spec">Counts the same lines in the same way.</param>
+    /// <param name="spec">The new spec, which must count the same lines in the same way.</param>
     public LineCounter With(CounterSpec spec)
     {
         var copy = (LineCounter)MemberwiseClone();

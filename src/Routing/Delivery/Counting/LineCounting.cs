@@ -5,7 +5,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>Counts the lines that enter this node's destinations, until the counts are reported. Any thread.</summary>
+/// <summary>Counts the lines that enter this node's destinations, and holds the counts until they are reported.
+/// Thread-safe.</summary>
 internal sealed class LineCounting(TimeProvider time)
 {
     private const int ReportBytesMax = 1 << 20;
@@ -28,13 +29,15 @@ internal sealed class LineCounting(TimeProvider time)
     private volatile bool _isExpecting;
     private long _sinceMs;
 
-    /// <summary>Without rules, these reads are all that a batch costs.</summary>
+    /// <summary>Whether lines need to be counted. On a node without rules, this check is the only cost per
+    /// batch.</summary>
     public bool IsActive => _isExpecting || _set is not null || _kinds is not null;
 
     /// <summary>Set at the first count since the last report.</summary>
     public Signal Counted { get; } = new();
 
-    /// <summary>Takes the id of a source component. A blocked source is not silent.</summary>
+    /// <summary>Returns whether the source component with this id is under backpressure. A blocked source does not
+    /// count as silent.</summary>
     public Func<string, bool> IsBlocked { get; set; } = _ => false;
 
     /// <summary>Keeps the lines from now on, to count them after the next <see cref="Install"/>.</summary>
@@ -81,8 +84,8 @@ internal sealed class LineCounting(TimeProvider time)
         Match(batch, ((IBatch)batch).Source, destination, targetOf, tenants, TimeSpan.Zero);
     }
 
-    /// <summary>Counts and releases the lines that were kept, once the counters have arrived.</summary>
-    /// <returns>The number of lines that would have been counted, and did not fit.</returns>
+    /// <summary>Counts and releases the buffered lines, once the counters have arrived.</summary>
+    /// <returns>The number of lines that went uncounted because they did not fit into the buffer.</returns>
     public long CountEarlyLines()
     {
         EarlyLines? early;
@@ -152,7 +155,7 @@ internal sealed class LineCounting(TimeProvider time)
         }
     }
 
-    /// <summary>Makes a report that was taken before a step of the clock follow it.</summary>
+    /// <summary>Shifts the times in a report that was taken before the wall clock was stepped.</summary>
     public void Shift(CountReport report, long stepMs)
     {
         if (report.SinceMs != 0) report.SinceMs += stepMs;
@@ -171,7 +174,7 @@ internal sealed class LineCounting(TimeProvider time)
         }
     }
 
-    /// <summary>Call it after <see cref="Install"/>.</summary>
+    /// <summary>Restores the counts that were saved. Call it after <see cref="Install"/>.</summary>
     public void Restore(StoredCountReports stored)
     {
         lock (_gate)
@@ -247,7 +250,7 @@ internal sealed class LineCounting(TimeProvider time)
     private ReadTime GetReadTime(TimeSpan age) => new(
         (time.GetUtcNow() - age).ToUnixTimeMilliseconds(), (long)time.GetElapsedTime(0).TotalMilliseconds);
 
-    /// <summary>After a step of the clock, the counts keep their age.</summary>
+    /// <summary>Reads the wall clock. If it was stepped, shifts the counts so that they keep their age.</summary>
     private long ReadClock()
     {
         var now = _clock.Read(out var stepMs);

@@ -4,8 +4,8 @@ using Weir.Routing.Expressions.Fingerprints;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The sources that <c>new</c> rules follow. It outlives a change of the rules, so that a reload cuts no
-/// stack trace. Any thread.</summary>
+/// <summary>Tracks the unfinished entry of each source that <c>new</c> rules follow. It outlives a change of the rules,
+/// so that a reload does not split a stack trace. Thread-safe.</summary>
 internal sealed class OpenEntries
 {
     private readonly ConcurrentDictionary<EntryOrigin, OpenEntry> _sources = [];
@@ -15,7 +15,7 @@ internal sealed class OpenEntries
     private long _bytes, _minute;
     private int _count, _isAwaited;
 
-    /// <summary>At a limit, all entries have to be ended, and their sources forgotten.</summary>
+    /// <summary>Whether a limit is exceeded. All entries must then be ended, and their sources removed.</summary>
     public bool IsFull => _count > CountLimits.OpenEntriesMax || _bytes > CountLimits.OpenBytesMax;
 
     /// <summary>Whether an entry may be waiting for its source's silence.</summary>
@@ -23,7 +23,7 @@ internal sealed class OpenEntries
 
     public IEnumerable<OpenEntry> All => _sources.Select(one => one.Value);
 
-    /// <returns>The source, with its gate entered.</returns>
+    /// <returns>The source's state, with its lock held. The caller must exit <see cref="OpenEntry.Gate"/>.</returns>
     public OpenEntry Enter(OpenEntry? last, EntryOrigin origin, ServiceIdentity service)
     {
         for (var open = last?.Origin == origin ? last : null; ; open = null)
@@ -35,7 +35,7 @@ internal sealed class OpenEntries
         }
     }
 
-    /// <param name="open">Its gate is held.</param>
+    /// <param name="open">The source to remove. The caller must hold its lock.</param>
     public void Forget(OpenEntry open)
     {
         open.IsForgotten = true;
@@ -54,7 +54,7 @@ internal sealed class OpenEntries
     /// <returns>True for the first caller in a minute.</returns>
     public bool TryBeginMinute(long minute) => _minute != minute && Interlocked.Exchange(ref _minute, minute) != minute;
 
-    /// <returns>Whether it was false before.</returns>
+    /// <returns>True if <see cref="IsAwaited"/> was false before the call.</returns>
     public bool SetAwaited(bool isAwaited) => Interlocked.Exchange(ref _isAwaited, isAwaited ? 1 : 0) == 0;
 
     public void Charge(int bytes) => Interlocked.Add(ref _bytes, bytes);
@@ -69,8 +69,8 @@ internal sealed class OpenEntries
     }
 }
 
-/// <summary>The kinds of one service that this node has reported in the current period. A frequent error then costs
-/// neither allocations nor reports. Any thread.</summary>
+/// <summary>The kinds of error of one service that this node has reported in the current period. Repeats of an error
+/// then cost neither allocations nor reports. Thread-safe.</summary>
 internal sealed class ReportedKinds(ServiceIdentity service)
 {
     private readonly Lock _gate = new();
@@ -91,7 +91,8 @@ internal sealed class ReportedKinds(ServiceIdentity service)
     }
 
     /// <param name="fingerprint">Null for the service itself.</param>
-    /// <returns>False if it has been reported, or the service has reported too many.</returns>
+    /// <returns>False if the kind was already reported in this period, or the service has reported too many
+    /// kinds.</returns>
     public bool TryAdd(LineCounter counter, ulong? fingerprint, long period, out bool isFlood)
     {
         lock (_gate)

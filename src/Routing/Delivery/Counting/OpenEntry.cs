@@ -3,11 +3,11 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The lines that may form entries together, as <c>EntrySource</c> divides them.</summary>
+/// <summary>Identifies a source of lines that may be joined into entries, as <c>EntrySource</c> defines it.</summary>
 internal readonly record struct EntryOrigin(string Destination, string Tenant, ulong Source);
 
-/// <summary>Follows one source from batch to batch, and keeps its last entry until that has ended. Whoever holds
-/// <see cref="Gate"/> owns it.</summary>
+/// <summary>Follows one source from batch to batch, and buffers its last entry until that entry has ended. Use it only
+/// while holding <see cref="Gate"/>.</summary>
 internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedKinds service)
 {
     /// <summary>A larger buffer is released with its entry.</summary>
@@ -23,7 +23,7 @@ internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedK
 
     public ReportedKinds Service => service;
 
-    /// <summary>It has left its table, and takes no more lines.</summary>
+    /// <summary>Whether this object was removed from its table, and accepts no more lines.</summary>
     public bool IsForgotten { get; set; }
 
     /// <summary>The last line continued an entry.</summary>
@@ -32,7 +32,7 @@ internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedK
     /// <summary>A later line could continue the entry.</summary>
     public bool MayGrow => _reader.IsOpen;
 
-    /// <summary>Of the entry that the last line belongs to.</summary>
+    /// <summary>The level of the entry that the last line belongs to.</summary>
     public LineLevel Level => _reader.EntryLevel;
 
     /// <summary>The labels of the kept entry's first line; null if no entry is kept.</summary>
@@ -44,13 +44,13 @@ internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedK
 
     public LineLevel KeptLevel { get; private set; }
 
-    /// <summary>Of the kept entry's first line, in nanoseconds.</summary>
+    /// <summary>The timestamp of the kept entry's first line, in nanoseconds.</summary>
     public long Timestamp { get; private set; }
 
     /// <summary>When the kept entry's first line was read.</summary>
     public long ReadAtMs { get; private set; }
 
-    /// <summary>A rule may match the kept entry, so silence has to end it.</summary>
+    /// <summary>Whether a rule may match the kept entry, so that it must be ended if its source falls silent.</summary>
     public bool IsAwaited { get; set; }
 
     /// <summary>The source component of the last line.</summary>
@@ -68,7 +68,7 @@ internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedK
     public void Read(long timestamp, LineLevel? ofStream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
         _reader.Read(timestamp, ofStream, metadata, line);
 
-    /// <summary>The line is an entry by itself.</summary>
+    /// <summary>Skips a line that is a complete entry, so that no later line continues the previous entry.</summary>
     public void Skip()
     {
         if (_reader.IsOpen) _reader = default;

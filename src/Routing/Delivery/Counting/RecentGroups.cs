@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.LogQl.Hints;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The keys of the groups that one counter's stages have lately put lines in, so that a further line of a
-/// group allocates nothing. For one thread at a time.</summary>
+/// <summary>Caches the group keys that one counter's pipeline has recently produced, so that further lines of a group
+/// allocate nothing. For one thread at a time.</summary>
 internal sealed class RecentGroups(CounterSpec spec)
 {
     // Together with the keys, about 256 KiB for a counter with many long groups.
@@ -15,7 +15,7 @@ internal sealed class RecentGroups(CounterSpec spec)
     private readonly Dictionary<string, string>.AlternateLookup<ReadOnlySpan<char>> _keys =
         new Dictionary<string, string>(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
 
-    /// <returns>The <see cref="GroupKey"/> of the line that has just passed.</returns>
+    /// <returns>The <see cref="GroupKey"/> of the line that the pipeline processed last.</returns>
     public string GetKey(HintedPipeline pipeline)
     {
         ReadOnlySpan<char> identity = _identity.AsSpan(0, pipeline.WriteIdentity(_identity));

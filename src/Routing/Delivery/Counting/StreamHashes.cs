@@ -3,12 +3,14 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>Names streams in a report, so that the evaluator can see a stream move to another tenant.</summary>
+/// <summary>Identifies streams in a report by hashes, so that the evaluator can detect that a stream has moved to
+/// another tenant.</summary>
 internal static class StreamHashes
 {
     private const ulong FnvBasis = 0xcbf29ce484222325, FnvPrime = 0x100000001b3;
 
-    /// <summary>The second hash stays the same when a label is added to carry the tenant.</summary>
+    /// <summary>Adds two hashes of a stream to a series: one of all labels, and one without labels whose value is the
+    /// tenant. The second stays the same when a label is added to carry the tenant.</summary>
     public static void Add(CountSeries series, LabelSet stream)
     {
         if (series.Streams.Count >= 2 * CountLimits.StreamsMax) return;

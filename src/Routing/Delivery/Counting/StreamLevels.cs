@@ -4,11 +4,12 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>Follows the entries of each stream from batch to batch, so that a level rule counts an entry once and a
-/// trace under a warning is no error. Any thread.</summary>
+/// <summary>Follows the entries of each stream from batch to batch, so that a level rule counts a multi-line entry
+/// once, and a stack trace under a warning does not count as an error. Thread-safe.</summary>
 internal sealed class StreamLevels
 {
-    /// <summary>At one more, all are forgotten, and each stream's next line is judged by itself.</summary>
+    /// <summary>The most streams that are followed. Above it, all state is dropped, and each stream's next line is
+    /// classified on its own.</summary>
     private const int StreamsMax = 20_000;
 
     private readonly ConcurrentDictionary<(string Destination, string Tenant, LabelSet Labels), Follower> _streams = [];
@@ -30,7 +31,8 @@ internal sealed class StreamLevels
         return _streams.GetOrAdd(key, new Follower(destination, tenant, LineLevels.OfStream(labels)));
     }
 
-    /// <summary>Two sources that write one stream at once mix their entries anyway, so it has no lock.</summary>
+    /// <summary>The state of one stream. It has no lock, because two sources that write one stream at once mix their
+    /// entries anyway.</summary>
     internal sealed class Follower(string destination, string tenant, LineLevel? ofStream)
     {
         private EntryLevels _levels;

@@ -11,23 +11,23 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>What destinations share, whatever they push: they configure the delivery path and say how its lanes
-/// do.</summary>
-/// <remarks>Endpoints that did not change keep client and writers over a reload.</remarks>
-/// <param name="writers">Push to its endpoints what all nodes of a cluster collect; null where this node does
-/// not.</param>
-/// <param name="isUndefined">Whether a destination's fragments go to a cluster in which no live writer has endpoints
-/// for it; null: there is no cluster.</param>
+/// <summary>The base class of destinations for all signals. It configures the delivery path, and reports the health of
+/// the destination's lanes.</summary>
+/// <remarks>An endpoint that a reload does not change keeps its client and its lane writers.</remarks>
+/// <param name="writers">Pushes the data of all nodes of a cluster to this component's endpoints; null if this node is
+/// not a writer.</param>
+/// <param name="isUndefined">Returns whether no live writer of the cluster has endpoints for a destination. Null if the
+/// node is not in a cluster.</param>
 public abstract class DestinationComponent<TOptions, TEndpoint>(
     IComponentHost host, NodeDelivery delivery, IClusterWriters? writers, Func<string, bool>? isUndefined)
     : Component<TOptions>(host), ILoadedOptions
     where TOptions : class
     where TEndpoint : class, IEndpointOptions
 {
-    // Presence takes some seconds after a start: a short time without a writer means nothing.
+    // Writers take some seconds to announce themselves after a start, so a short time without one is not reported.
     private static readonly TimeSpan UndefinedMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>A lane that is throttled for longer is shown.</summary>
+    /// <summary>A throttled lane whose oldest data is at least this old causes a warning.</summary>
     private static readonly TimeSpan LagMax = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan HealthEvery = TimeSpan.FromSeconds(10);
@@ -44,15 +44,16 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private protected TwinEndpoints Twins { get; } = new(host.Id, delivery.Positions);
 
-    /// <summary>Whether what waits under a former name of an endpoint is found again.</summary>
+    /// <summary>Whether an endpoint takes over the backlog that is stored under its former names.</summary>
     private protected bool RemembersNames { get; set; } = true;
 
     private protected virtual Fault TooManyTenants => DestinationFaults.TooManyTenants.Create();
 
-    /// <summary>What is sent here goes to writers of a cluster, which have the endpoints.</summary>
+    /// <summary>Whether data sent to this component goes to the writers of a cluster, which have the
+    /// endpoints.</summary>
     protected bool IsInCluster => isUndefined is not null;
 
-    /// <summary>This node pushes what all nodes of a cluster collect.</summary>
+    /// <summary>Whether this node is a writer, which pushes the data of all nodes of its cluster.</summary>
     protected bool IsClusterWriter => writers is not null && IsInCluster;
 
     /// <summary>The lanes of the component.</summary>
@@ -68,7 +69,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private IEnumerable<LaneStatus> Lanes =>
         Delivery.Lanes.Concat(writers?.Lanes ?? []).Where(lane => lane.Lane.Destination == Id);
 
-    /// <summary>Retries what an endpoint has rejected, because a secret file may have changed.</summary>
+    /// <summary>Retries the lanes that an endpoint has rejected as misconfigured, because a secret file may have
+    /// changed.</summary>
     public override void Reloaded()
     {
         foreach (var lane in Lanes.Where(lane => lane.State == LaneState.Misconfigured))
@@ -112,10 +114,12 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         await base.DisposeAsync();
     }
 
-    /// <summary>Makes the settings and the client of an endpoint; name and host are set by the caller.</summary>
+    /// <summary>Creates the settings and the client of an endpoint, with the name and host that the caller
+    /// gives.</summary>
     protected abstract EndpointSettings Open(TEndpoint endpoint, string name, string host);
 
-    /// <summary>Takes over endpoints, then what the destination does before them.</summary>
+    /// <summary>Applies the configured endpoints, and then the destination settings that <paramref name="settingsOf"/>
+    /// builds from them.</summary>
     protected async ValueTask ApplyAsync(
         IReadOnlyList<TEndpoint> all, Func<IReadOnlyList<EndpointSettings>, DestinationSettings> settingsOf)
     {
@@ -159,10 +163,12 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             if (!endpoints.Any(one => ReferenceEquals(one.Settings, former))) Close(former);
     }
 
-    /// <returns>As <see cref="EndpointAccount"/> hashes it; null: unknown, so no backlog is inherited.</returns>
+    /// <returns>The <see cref="EndpointAccount"/> hash of the endpoint. Null if it is unknown, in which case no backlog
+    /// is inherited.</returns>
     private protected virtual long? GetAccount(TEndpoint endpoint) => null;
 
-    /// <returns>Its account without its tenant; null if data would still be sent with a tenant then.</returns>
+    /// <returns>The account hash that the endpoint would have without its tenant; null if it would still send a tenant
+    /// header.</returns>
     private protected virtual long? GetTenantlessAccount(TEndpoint endpoint) => null;
 
     /// <exception cref="ComponentException">This node delivers through RabbitMQ.</exception>
@@ -196,7 +202,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         var endpoint = all[index];
         if (!endpoint.VerifyReceiver) return null;
 
-        // An endpoint without a name is recognised by its place, as long as no other one is added or removed.
+        // An unnamed endpoint is identified by its position, as long as no endpoint is added or removed.
         var identity = endpoint.Name.Length > 0 ? endpoint.Name : $"{EndpointName.Reserved}{index}/{all.Count}";
         return KnownUrl.Create(Delivery.Successes, HttpAddress.Parse(endpoint.Url), FragmentKinds.Of(Id)) with
         {
@@ -289,7 +295,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         _roleWarning = warning;
     }
 
-    /// <summary>Where the guard only warns, somebody has to act.</summary>
+    /// <summary>Whether a label is over its limit while the guard only warns, so that an operator has to act.</summary>
     private bool IsExploding(LabelCardinality label) =>
         label.Destination == Id && label is { IsOverBudget: true, Action: CardinalityAction.Warn };
 
@@ -318,6 +324,6 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         _ => null,
     };
 
-    /// <param name="Options">Without the tenant entries.</param>
+    /// <param name="Options">The endpoint's options, without its tenant entries.</param>
     private sealed record OpenEndpoint(TEndpoint Options, EndpointSettings Settings, EndpointTenants? Tenants);
 }

@@ -24,8 +24,8 @@ public sealed record EchoExports
     public required ILogsReceiver Receiver { get; init; }
 }
 
-/// <summary>Component <c>loki.echo</c>: says every entry in Weir's own log, to see what a
-/// pipeline makes of it.</summary>
+/// <summary>Component <c>loki.echo</c>: prints every entry to Weir's own log, to show what a pipeline
+/// produces.</summary>
 public sealed class EchoComponent(IComponentHost host) : Component<EchoOptions>(host), ILogsReceiver
 {
     public ILogsInlet Open() => new EchoInlet(Id, Log);
@@ -37,7 +37,7 @@ public sealed class EchoComponent(IComponentHost host) : Component<EchoOptions>(
     }
 }
 
-/// <summary>Writes and disposes each batch.</summary>
+/// <summary>Prints the entries of each batch, and then disposes of the batch.</summary>
 internal sealed class EchoInlet(string component, IProcessLog log) : ILogsInlet
 {
     public bool HoldsLines => false;
@@ -64,7 +64,7 @@ internal sealed class EchoInlet(string component, IProcessLog log) : ILogsInlet
 
     public void Dispose()
     {
-        // Nothing is held.
+        // There is nothing to release.
     }
 
     private static string TimeOf(long timestamp)

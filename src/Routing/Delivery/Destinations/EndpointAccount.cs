@@ -28,8 +28,8 @@ internal static class EndpointAccount
         return Hash(scope + tenants.File + string.Join('\n', accounts.Order()), headers, http);
     }
 
-    /// <summary>A password that comes with a user is left out: it changes more often. Spools store the
-    /// result.</summary>
+    /// <summary>Hashes the credentials and headers. A user's password is left out, because it changes more often than
+    /// the user. Spools store the result.</summary>
     public static long Hash(string scope, IReadOnlyDictionary<string, string> headers, HttpClientOptions http)
     {
         var user = http.BasicAuth?.Username + http.BasicAuth?.UsernameFile;

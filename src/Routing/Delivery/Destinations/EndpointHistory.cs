@@ -3,34 +3,34 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Remembers which address each name of an endpoint stood for, over restarts: what waits under a name that is
-/// gone is the endpoint's that has the address now.</summary>
-/// <remarks>Kept as positions of the component: they are durable and say where somebody goes on. An address that two
-/// endpoints shared, with names to tell them apart, leads to neither.</remarks>
+/// <summary>Remembers the address of each endpoint name across restarts. A backlog under a name that is no longer
+/// configured then goes to the endpoint that has the same address now.</summary>
+/// <remarks>The names are stored as source positions of the component, because positions are durable. If two named
+/// endpoints shared an address, neither name's backlog is inherited.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class EndpointHistory(string component, ISourcePositions positions)
 {
-    /// <summary>Names remembered of a destination, beyond those that are configured.</summary>
+    /// <summary>The most names that are remembered for a destination, in addition to the configured ones.</summary>
     public const int NamesMax = 256;
 
     private const string KeyPrefix = "endpoint ";
     private const long Alone = 0;
     private const long Shared = 1;
 
-    // Ahead of what is durable, by a commit at the most.
+    // By endpoint name. It is ahead of the spool by one commit at most.
     private readonly Dictionary<string, (string Address, bool IsShared)> _addresses = positions.List(component)
         .Where(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal))
         .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Context, note.Offset == Shared));
 
-    /// <summary>Former names of an endpoint, under which something may wait for it.</summary>
-    /// <param name="all">The endpoints that are configured, this one among them.</param>
+    /// <summary>Lists the former names of an endpoint, under which it may still have a backlog.</summary>
+    /// <param name="all">All configured endpoints, including this one.</param>
     public IReadOnlyList<string> FormerNamesOf(IEndpointOptions endpoint, IReadOnlyList<IEndpointOptions> all)
     {
         var address = EndpointName.AddressOf(endpoint);
         var known = _addresses.Where(note => note.Value.Address == address).ToList();
         if (all.Count(one => EndpointName.AddressOf(one) == address) > 1) return [];
         var names = known.Where(note => !note.Value.IsShared).Select(note => note.Key);
-        // What an endpoint without a name left behind before names were noted.
+        // An unnamed endpoint may have left a backlog under its address before names were recorded.
         if (!_addresses.ContainsKey(address) && !known.Any(note => note.Value.IsShared)) names = names.Append(address);
         return [.. names.Except(all.Select(EndpointName.Of)).Order(StringComparer.Ordinal)];
     }
@@ -42,12 +42,12 @@ internal sealed class EndpointHistory(string component, ISourcePositions positio
         return _addresses.Values.Any(note => note.Address == address);
     }
 
-    /// <summary>Notes what is in force now.</summary>
+    /// <summary>Records the names and addresses of the endpoints that are configured now.</summary>
     public void Note(IReadOnlyList<IEndpointOptions> all)
     {
         foreach (var sharing in all.GroupBy(EndpointName.AddressOf, StringComparer.Ordinal))
         {
-            // For good: which of them a name belonged to is not known later.
+            // An address stays shared permanently, because it is not known later which endpoint a name belonged to.
             var isShared = sharing.Count() > 1 || _addresses.Values.Contains((sharing.Key, true));
             foreach (var endpoint in sharing) Note(EndpointName.Of(endpoint), sharing.Key, isShared);
         }
@@ -64,7 +64,7 @@ internal sealed class EndpointHistory(string component, ISourcePositions positio
     {
         if (_addresses.TryGetValue(name, out var known) && known == (address, isShared)) return;
         _addresses[name] = (address, isShared);
-        // Nothing holds it back: it goes with the next commit.
+        // Releasing the checkpoint at once stores the position with the next commit.
         positions.Begin(new SourcePosition(KeyOf(name), isShared ? Shared : Alone, address)).Release();
     }
 

@@ -7,13 +7,13 @@ namespace Weir.Routing.Delivery.Destinations;
 /// tenant and account, or gave an endpoint its first <c>tenant_id</c>. For the latter, the account must stay the same,
 /// unless the endpoint holds data without a tenant. The new endpoint inherits the backlog. In any other case, the data
 /// could reach the wrong readers.</summary>
-/// <remarks>Stored as positions of the component.</remarks>
+/// <remarks>The state is stored as source positions of the component, because positions are durable.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class EndpointSuccession(string component, ISourcePositions positions)
 {
     private const string KeyPrefix = "succession ";
 
-    // Of a named endpoint, which has no successor. No hash of an account is this large.
+    // The account value of a named endpoint, which never has a successor. No account hash is this large.
     private const long NoAccount = long.MaxValue;
 
     // By name. The endpoints that are configured have no successor. Ahead of the spool by one commit at most.
@@ -21,10 +21,12 @@ internal sealed class EndpointSuccession(string component, ISourcePositions posi
         .Where(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal))
         .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Offset, note.Context));
 
-    /// <param name="endpoints">Those that are configured now. An account is null where it is unknown.</param>
-    /// <param name="holding">Those of them that send only the tenants with an entry.</param>
-    /// <param name="getTenantlessAccount">The account that one of them would have without its tenant.</param>
-    /// <returns>As <see cref="Lanes.DestinationSettings.Successors"/>.</returns>
+    /// <param name="endpoints">The endpoints that are configured now, each with its account hash, or null if that is
+    /// unknown.</param>
+    /// <param name="holding">The configured endpoints that send only the tenants that have an entry.</param>
+    /// <param name="getTenantlessAccount">Returns the account hash that an endpoint would have without its
+    /// tenant.</param>
+    /// <returns>The value for <see cref="Lanes.DestinationSettings.Successors"/>.</returns>
     public Dictionary<string, string> Apply(
         IReadOnlyList<(IEndpointOptions Options, long? Account)> endpoints, IEnumerable<IEndpointOptions> holding,
         Func<IEndpointOptions, long?> getTenantlessAccount)

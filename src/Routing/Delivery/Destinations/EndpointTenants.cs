@@ -6,20 +6,20 @@ namespace Weir.Routing.Delivery.Destinations;
 
 /// <summary>Fills the <see cref="TenantTable"/> of one endpoint from its blocks and its file. A tenant whose options
 /// are unchanged keeps its clients.</summary>
-/// <param name="endpoint">With the clients that have the endpoint's own credentials.</param>
+/// <param name="endpoint">The endpoint's settings, whose clients use the endpoint's own credentials.</param>
 internal sealed class EndpointTenants(
     EndpointSettings endpoint, Func<TenantOptions, (LazyClient<IPushClient>?, LazyClient<ILogQuery>?)> createClients)
 {
     private Dictionary<string, (TenantOptions Options, string Origin, TenantEntry Entry)> _known = [];
 
-    /// <summary>With clients that choose the credentials by tenant.</summary>
+    /// <summary>The endpoint's settings, with clients that choose the credentials by tenant.</summary>
     public EndpointSettings Endpoint { get; } = AddTable(endpoint, new TenantTable());
 
     public EndpointTenantOptions Options { get; set; } = EndpointTenantOptions.None;
 
     public TenantOptions? FindOptions(string tenant) => _known.GetValueOrDefault(tenant).Options;
 
-    /// <param name="file">Null if the endpoint has none.</param>
+    /// <param name="file">The endpoint's <c>tenants_file</c>; null if it has none.</param>
     public TenantRouting Update(TenantsFile? file)
     {
         var before = _known;

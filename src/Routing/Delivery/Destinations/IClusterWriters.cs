@@ -2,14 +2,15 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Push to the endpoints of this node what all nodes of a cluster collect.</summary>
+/// <summary>The writer role of this node, which pushes the data of all nodes of a cluster to this node's
+/// endpoints.</summary>
 public interface IClusterWriters
 {
     IReadOnlyList<LaneStatus> Lanes { get; }
 
-    /// <summary>Takes over settings, and shards of the destination.</summary>
+    /// <summary>Applies a destination's settings, and takes over shards of the destination.</summary>
     ValueTask ApplyAsync(string destination, DestinationSettings settings);
 
-    /// <summary>Gives the destination's shards back.</summary>
+    /// <summary>Releases the destination's shards.</summary>
     ValueTask RemoveAsync(string destination, CancellationToken cancel);
 }

@@ -3,19 +3,20 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Where and how an endpoint is asked what it has stored.</summary>
-/// <param name="Url">Of <c>query_range</c>; may hold a user and password.</param>
-/// <param name="SharesServer">It is the server that takes the pushes, spoken to in the same way.</param>
+/// <summary>The URL and client settings for querying the lines that an endpoint has stored.</summary>
+/// <param name="Url">The URL of <c>query_range</c>. It may contain a user and password.</param>
+/// <param name="SharesServer">Whether queries go to the server that receives the pushes, with the same proxy and TLS
+/// settings.</param>
 public sealed record LookupAddress(
     Uri Url, HttpClientOptions Http, IReadOnlyDictionary<string, string> Headers, bool SharesServer)
 {
-    /// <summary>How the path of a push ends.</summary>
+    /// <summary>The end of the path of a standard Loki push URL.</summary>
     public const string PushPath = "/loki/api/v1/push";
 
     private const string QueryPath = "/loki/api/v1/query_range";
 
-    /// <param name="endpoint">With a URL that is one.</param>
-    /// <returns>Null when it is not to be asked, or nothing says where.</returns>
+    /// <param name="endpoint">An endpoint with a valid URL.</param>
+    /// <returns>Null if reconciliation is disabled, or no query URL is configured or can be derived.</returns>
     public static LookupAddress? Of(EndpointOptions endpoint)
     {
         if (endpoint.TenantLookup is { } ofTenant) return ofTenant;
@@ -23,7 +24,7 @@ public sealed record LookupAddress(
         var push = HttpAddress.Parse(endpoint.Url);
         if (options.Enabled == ReconcileMode.Never || UrlOf(options, push) is not { } url) return null;
         var hasOwn = !OptionEquality.AreEqual(options.Http, new HttpClientOptions());
-        // Credentials are for the server that they were given for.
+        // The endpoint's credentials are sent only to the server that they were configured for.
         var isSame = url.Scheme == push.Scheme && url.Authority == push.Authority;
         var http = isSame && !hasOwn ? endpoint.Http : options.Http;
         return new LookupAddress(

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>What the clients of OTLP over gRPC and over HTTP have in common.</summary>
+/// <summary>The arguments that the OTLP clients for gRPC and HTTP have in common.</summary>
 public abstract record OtlpClientOptions
 {
     /// <summary>The <c>handler</c> of an <c>otelcol.auth</c> component.</summary>
@@ -15,7 +15,7 @@ public abstract record OtlpClientOptions
     [Argument("compression")]
     public OtlpCompression Compression { get; init; }
 
-    /// <summary>Sent with each request.</summary>
+    /// <summary>Headers that are sent with each request.</summary>
     [Argument("headers")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
@@ -30,10 +30,10 @@ public abstract record OtlpClientOptions
     [Block("tls")]
     public ClientTlsOptions? Tls { get; init; }
 
-    /// <summary>The headers that get the value which is passed on.</summary>
+    /// <summary>The names of the headers that get a value forwarded from the received request.</summary>
     internal IReadOnlyList<string> PassedTo => Authentication?.Client?.PassedTo(Headers) ?? [];
 
-    /// <summary>What is passed on of a received request; null: nothing is.</summary>
+    /// <summary>The value of a received request that is forwarded to the endpoint; null if none is.</summary>
     internal PassedValue? Passed =>
         PassedTo.Count == 0 ? null : Authentication!.Client!.Actions.First(one => one.Passed is not null).Passed;
 }

@@ -5,31 +5,31 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>How a request is packed on its way.</summary>
+/// <summary>The compression of OTLP requests.</summary>
 public enum OtlpCompression
 {
     Gzip,
 
-    /// <summary>What HTTP calls deflate.</summary>
+    /// <summary>The zlib format, which HTTP calls deflate.</summary>
     Zlib,
     Deflate,
     None,
 
-    /// <summary>None, too.</summary>
+    /// <summary>The empty string, which also means no compression.</summary>
     [Spelling("")]
     Empty,
 
-    /// <summary>Sent as gzip, which every receiver takes; as the next two.</summary>
+    /// <summary>Snappy, Zstd and Lz4 are sent as gzip, which every receiver accepts.</summary>
     Snappy,
     Zstd,
     Lz4,
 }
 
-/// <summary>Where an exporter of OpenTelemetry sends one signal, and how. Its attributes let a reload compare
-/// it.</summary>
+/// <summary>The endpoint to which an OpenTelemetry exporter sends one signal. The attributes on its properties let a
+/// reload compare two instances.</summary>
 public sealed record OtlpEndpointOptions : IEndpointOptions
 {
-    /// <summary>Of HTTP with its path; of gRPC without one.</summary>
+    /// <summary>The full URL for HTTP, or the URL without a path for gRPC.</summary>
     [Argument("url")]
     public required string Url { get; init; }
 
@@ -45,7 +45,7 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     [Argument("signal")]
     public required OtlpSignal Signal { get; init; }
 
-    /// <summary>By gRPC; else by HTTP.</summary>
+    /// <summary>True for gRPC, false for HTTP.</summary>
     [Argument("is_grpc")]
     public bool IsGrpc { get; init; }
 
@@ -56,15 +56,15 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     [Argument("timeout")]
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>Sent with each request.</summary>
+    /// <summary>Headers that are sent with each request.</summary>
     [Argument("headers")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
     [Block("http")]
     public HttpClientOptions Http { get; init; } = new();
 
-    /// <summary>The block that this was made of. A reload compares only the arguments of <see cref="Http"/>, and the
-    /// block sets more than these.</summary>
+    /// <summary>The <c>client</c> block that these options were created from. A reload has to compare it, because the
+    /// block sets more than the arguments of <see cref="Http"/>.</summary>
     [Argument("client")]
     public object? Client { get; init; }
 

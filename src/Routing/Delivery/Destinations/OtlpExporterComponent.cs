@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>An exporter of OpenTelemetry with one endpoint for each signal.</summary>
+/// <summary>An OpenTelemetry exporter with one endpoint for each signal.</summary>
 public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITelemetryReceiver
     where TOptions : class, IOtlpExporterOptions
 {
@@ -14,7 +14,7 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
     private readonly bool _isFleetHost;
     private volatile Fault? _roleWarning;
 
-    /// <param name="open">Makes the client of an endpoint; the component disposes it.</param>
+    /// <param name="open">Creates the client of an endpoint. The component disposes of it.</param>
     public OtlpExporterComponent(
         IComponentHost host, NodeDelivery delivery, Func<OtlpEndpointOptions, IPushClient> open,
         IClusterWriters? writers = null, Func<string, bool>? isUndefined = null)
@@ -41,7 +41,7 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
 
     protected override async ValueTask ApplyAsync(TOptions options, CancellationToken cancel)
     {
-        // Where a signal has no endpoint, its sources wait, if there are any.
+        // If a signal has no endpoint, any sources that send that signal are blocked.
         foreach (var signal in Enum.GetValues<OtlpSignal>())
             await _signals[signal].SetEndpointAsync(options.EndpointOf(signal), options.ClientOptions?.Passed);
         if (_isFleetHost && RoleWarnings.ListOnHost(options, []).FirstOrDefault() is var warning

@@ -51,7 +51,7 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
 {
     private const string DnsScheme = "dns:///";
 
-    /// <summary><c>host:port</c>.</summary>
+    /// <summary>The server's address, as <c>host:port</c>.</summary>
     [Argument("endpoint", Required = true)]
     public string Endpoint { get; init; } = "";
 
@@ -71,7 +71,8 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
     [Block("keepalive")]
     public GrpcKeepAliveOptions? KeepAlive { get; init; }
 
-    /// <summary>The endpoint with a scheme: <c>http</c> where TLS is turned off, or its own.</summary>
+    /// <summary>The endpoint as a URL. If it has no scheme, <c>https</c> is added, or <c>http</c> if TLS is turned
+    /// off.</summary>
     internal string Url
     {
         get
@@ -107,7 +108,7 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
     {
         var headers = Authentication?.Client?.LeftOf(Headers) ?? Headers;
         if (Authority.Length == 0) return headers;
-        // HTTP/2 sends this header as :authority, and TLS asks for its name.
+        // HTTP/2 sends the Host header as :authority, and TLS uses it as the server name.
         return new Dictionary<string, string>(headers) { ["Host"] = Authority };
     }
 

@@ -5,13 +5,13 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Arguments of an exporter of OpenTelemetry.</summary>
+/// <summary>The arguments that all OpenTelemetry exporters have.</summary>
 public interface IOtlpExporterOptions
 {
-    /// <returns>Null where the signal goes nowhere.</returns>
+    /// <returns>Null if the signal has no endpoint.</returns>
     OtlpEndpointOptions? EndpointOf(OtlpSignal signal);
 
-    /// <summary>Null where it has none.</summary>
+    /// <summary>The exporter's <c>client</c> block; null if it has none.</summary>
     OtlpClientOptions? ClientOptions => null;
 }
 
@@ -88,7 +88,8 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
         }
     }
 
-    /// <summary>Alloy requires the client's endpoint, so files have a word there when no signal needs it.</summary>
+    /// <summary>Checks a client endpoint that is not a URL. Alloy requires the argument, so files often have a
+    /// placeholder there when every signal has its own endpoint.</summary>
     private void CheckUnusable(string endpoint, OptionProblems problems)
     {
         string[] own = [LogsEndpoint, MetricsEndpoint, TracesEndpoint];
@@ -131,7 +132,7 @@ public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
     [Argument("max_idle_conns")]
     public int IdleConnectionsMax { get; init; }
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect: a lane has one request in flight, so few connections are idle.</summary>
     [Argument("max_idle_conns_per_host")]
     public int IdleConnectionsPerHostMax { get; init; }
 

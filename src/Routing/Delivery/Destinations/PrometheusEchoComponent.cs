@@ -35,8 +35,8 @@ public sealed record PrometheusEchoExports
     public required ISamplesReceiver Receiver { get; init; }
 }
 
-/// <summary>Component <c>prometheus.echo</c>: says every sample in Weir's own log, to see what a
-/// pipeline makes of it.</summary>
+/// <summary>Component <c>prometheus.echo</c>: prints every sample to Weir's own log, to show what a pipeline
+/// produces.</summary>
 public sealed class PrometheusEchoComponent(IComponentHost host)
     : Component<PrometheusEchoOptions>(host), ISamplesReceiver
 {
@@ -80,7 +80,7 @@ public sealed class PrometheusEchoComponent(IComponentHost host)
 
         public void Dispose()
         {
-            // Nothing is held.
+            // There is nothing to release.
         }
     }
 }

@@ -3,13 +3,13 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Whether an endpoint is asked what it has stored.</summary>
+/// <summary>Whether Weir queries an endpoint for the entries that it has stored.</summary>
 public enum ReconcileMode : byte
 {
-    /// <summary>Unless it refuses, and then again after some minutes.</summary>
+    /// <summary>Query the endpoint. If it denies a query, pause the queries for some minutes.</summary>
     Auto,
 
-    /// <summary>Whatever it answers.</summary>
+    /// <summary>Always query the endpoint, even after it has denied a query.</summary>
     [Spelling("true")]
     Always,
 

@@ -8,19 +8,19 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Component <c>prometheus.remote_write</c>: configures a destination for samples, which go the way of lines:
-/// spool, lanes, dead letters.</summary>
+/// <summary>Component <c>prometheus.remote_write</c>: configures a destination for samples, which use the same spool,
+/// lanes and dead letters as lines.</summary>
 /// <remarks>The receiver stays the same over reloads.</remarks>
-/// <param name="open">Makes the client of an endpoint; the component disposes it.</param>
+/// <param name="open">Creates the client of an endpoint. The component disposes of it.</param>
 public sealed class RemoteWriteComponent(
     IComponentHost host, NodeDelivery delivery, Func<RemoteWriteEndpointOptions, IPushClient> open,
     IClusterWriters? writers = null, Func<string, bool>? isUndefined = null)
     : DestinationComponent<RemoteWriteOptions, RemoteWriteEndpointOptions>(host, delivery, writers, isUndefined)
 {
-    // What was scraped cannot be scraped again: memory keeps it no longer than this.
+    // A scrape cannot be repeated after a crash, so samples wait in memory for at most this long.
     private static readonly TimeSpan BatchWaitMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>Null: the known series of <c>series_guard</c> are not stored.</summary>
+    /// <summary>The file for the known series of <c>series_guard</c>; null if they are not stored.</summary>
     internal ISeriesFile? SeriesFile { get; init; }
 
     internal bool IsDroppingSeries => Guard.FindFaults().Any(fault => fault.Kind == DestinationFaults.SeriesDropped);
@@ -72,7 +72,8 @@ public sealed class RemoteWriteComponent(
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
-        // Before the guard starts, to mark the first scrapes that it sees; and after, to await one of each target.
+        // Begin a round before the guard starts, to mark the first scrapes that it sees, and again afterwards, to wait
+        // for one scrape of each target.
         if (options.SeriesGuard is not null) Events.UnscrapedTargets.BeginRound(Host.Time);
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints) with
         {
@@ -129,7 +130,8 @@ public sealed class RemoteWriteComponent(
         View = endpoint.View,
     };
 
-    /// <summary>Endpoints with their own rules get other series, so each of them has its own places.</summary>
+    /// <summary>Returns the series limiters by endpoint name. Endpoints with different rules get different series, so
+    /// each of them has its own limiter.</summary>
     private Dictionary<string, SeriesLimiter> ApplyGuard(
         SeriesGuardOptions? options, IReadOnlyList<EndpointSettings> endpoints, bool viewsDiffer)
     {
@@ -143,7 +145,8 @@ public sealed class RemoteWriteComponent(
             .ToDictionary(one => viewsDiffer ? endpoints[one.Index].Name : "", one => one.Item, StringComparer.Ordinal);
     }
 
-    /// <summary>A source that waits for any destination sends nothing to this one either.</summary>
+    /// <summary>Whether any source is under backpressure. A source that waits for any destination sends nothing to this
+    /// one either.</summary>
     private bool HasBlockedSources() => Delivery.IsHeld(Id) || Delivery.SpoolTrouble is not null
         || Delivery.Lanes.Any(lane => lane.BlockedSources.Count > 0);
 

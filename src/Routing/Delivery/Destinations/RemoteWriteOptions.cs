@@ -161,17 +161,17 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Block("google_iam")]
     public GoogleIamOptions? GoogleIam { get; init; }
 
-    /// <summary>As the header has it.</summary>
+    /// <summary>The value of the <c>X-Scope-OrgID</c> header; empty if it is not set.</summary>
     string IEndpointOptions.TenantId => Headers.FirstOrDefault(
         header => string.Equals(header.Key, TenantHeader, StringComparison.OrdinalIgnoreCase)).Value ?? "";
 
-    /// <summary>How it is spoken to, with all ways to authenticate.</summary>
+    /// <summary>The HTTP client settings, including SigV4 and Azure AD authentication.</summary>
     public HttpClientOptions Client => Http with { SigV4 = SigV4, AzureAd = AzureAd };
 
-    /// <summary>It asks for remote write 2.0.</summary>
+    /// <summary>Whether the endpoint uses remote write 2.0.</summary>
     public bool IsVersion2 => ProtobufMessage == Version2;
 
-    /// <summary>What of samples it gets.</summary>
+    /// <summary>The relabeling rules, and the kinds of data that this endpoint gets.</summary>
     internal SampleView View => new(
         new RelabelRules(WriteRelabelRules), SendExemplars, SendNativeHistograms,
         Metadata.Send ? Metadata.SendInterval : null);

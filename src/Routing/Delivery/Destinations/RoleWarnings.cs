@@ -8,13 +8,15 @@ namespace Weir.Routing.Delivery.Destinations;
 /// data; writers push it unchanged.</summary>
 internal static class RoleWarnings
 {
-    /// <summary>Settings that one warning names: the fleet cuts a health message at 300 characters.</summary>
+    /// <summary>The most settings that one warning names, because the fleet truncates a health message at 300
+    /// characters.</summary>
     private const int NamesMax = 4;
 
-    /// <summary>The node's own store, the endpoint of the packaged configuration.</summary>
+    /// <summary>The push URL of the node's own store, which is the endpoint of the packaged configuration.</summary>
     private const string OwnStoreUrl = "http://127.0.0.1:12345/loki/api/v1/push";
 
-    /// <summary>Applied where data is collected. Relabeling can replace these for a writer's own data.</summary>
+    /// <summary>Settings that label data where it is collected. For a writer's own data, relabeling can replace
+    /// them.</summary>
     private static readonly string[] Labeling =
         ["external_labels", "tenant_label", "tenant_id", "write_relabel_config"];
 
@@ -29,9 +31,9 @@ internal static class RoleWarnings
     private static readonly string[] Shared =
         ["batch_size", "max_samples_per_send", "sample_age_limit", "drain_timeout"];
 
-    /// <param name="options">Of any component.</param>
+    /// <param name="options">The options of any component.</param>
     /// <param name="writers">The endpoints that the writers have for the component.</param>
-    /// <returns>The most urgent first; none if all settings have an effect.</returns>
+    /// <returns>The warnings, most urgent first; empty if all settings have an effect.</returns>
     public static IEnumerable<Fault> ListOnHost(object options, IReadOnlyList<EndpointRoute> writers)
     {
         // With from_context, a host needs the client block to know which value to pass on.

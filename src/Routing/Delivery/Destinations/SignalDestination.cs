@@ -11,7 +11,7 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>The destination of one signal of an exporter of OpenTelemetry.</summary>
+/// <summary>The destination for one signal of an OpenTelemetry exporter.</summary>
 internal sealed class SignalDestination(
     SignalHost host, NodeDelivery delivery, Func<OtlpEndpointOptions, IPushClient> open, IClusterWriters? writers,
     Func<string, bool>? isUndefined)
@@ -22,8 +22,10 @@ internal sealed class SignalDestination(
     private protected override Fault TooManyTenants =>
         DestinationFaults.TooManyHeaders.Create().With("limit", PassedValue.ValuesMax);
 
-    /// <param name="endpoint">Null: the signal has none here. In a cluster writers may have one.</param>
-    /// <param name="passed">Becomes the tenant of a request; null: requests have none.</param>
+    /// <param name="endpoint">Null if the signal has no endpoint on this node. In a cluster, the writers may have
+    /// one.</param>
+    /// <param name="passed">The value of a received request that becomes its tenant; null if requests have no
+    /// tenant.</param>
     public async ValueTask SetEndpointAsync(OtlpEndpointOptions? endpoint, PassedValue? passed)
     {
         if (endpoint is null && !_isUsed && !IsInCluster) return;
@@ -31,14 +33,15 @@ internal sealed class SignalDestination(
         await ApplyAsync(endpoint is null ? [] : [endpoint], endpoints => SettingsOf(endpoints, passed));
     }
 
-    /// <summary>Each record goes to one of the backends, from this node.</summary>
-    /// <param name="backends">In the order of the router's ring.</param>
-    /// <param name="router">Chooses among them.</param>
-    /// <param name="passed">As in <see cref="SetEndpointAsync"/>.</param>
+    /// <summary>Configures load balancing: this node sends each record directly to one of the backends.</summary>
+    /// <param name="backends">The backends, in the order that the router's ring uses.</param>
+    /// <param name="router">Chooses the backend of each record.</param>
+    /// <param name="passed">The value of a received request that becomes its tenant; null if requests have no
+    /// tenant.</param>
     public ValueTask SetBackendsAsync(
         IReadOnlyList<OtlpEndpointOptions> backends, RecordRouter router, PassedValue? passed)
     {
-        RemembersNames = false; // what waits under any other name is moved
+        RemembersNames = false; // a backlog under any other name is redistributed instead
         return ApplyAsync(
             backends, endpoints => SettingsOf(endpoints, passed) with { Router = router, IsLocal = true });
     }
@@ -65,7 +68,7 @@ internal sealed class SignalDestination(
         BackoffMax = endpoint.Retry.MaxInterval,
         BacklogTracesPerSecond = endpoint.Retry.BacklogTracesPerSecond,
         IsPaceConfigured = endpoint.Retry.ConfiguredPace is not null,
-        // Several sources may send small requests: they join.
+        // Wait briefly, so that small requests from several sources are merged.
         BatchWait = TimeSpan.FromMilliseconds(200),
     };
 
@@ -73,13 +76,14 @@ internal sealed class SignalDestination(
         new() { Endpoints = endpoints, Passed = passed, TenantsMax = PassedValue.ValuesMax };
 }
 
-/// <summary>What a signal's destination has of its component, under a name of its own.</summary>
+/// <summary>The component host for one signal's destination. It delegates to the exporter's host, but has its own id
+/// and faults.</summary>
 /// <param name="reported">Called when <see cref="Faults"/> changes.</param>
 internal sealed class SignalHost(IComponentHost host, OtlpSignal signal, Action reported) : IComponentHost
 {
     private volatile IReadOnlyList<Fault> _faults = [];
 
-    /// <summary>Names the destination, and so what its fragments are.</summary>
+    /// <summary>The destination's id, which also determines the kind of its fragments.</summary>
     public string Id { get; } = OtlpSignals.DestinationOf(host.Id, signal);
 
     public TimeProvider Time => host.Time;

@@ -7,15 +7,15 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>The destinations of an exporter of OpenTelemetry, one for each signal: requests of different signals do not
-/// join.</summary>
+/// <summary>The destinations of an OpenTelemetry exporter. There is one for each signal, because requests of different
+/// signals cannot be merged.</summary>
 internal sealed class SignalDestinations : IAsyncDisposable
 {
     private readonly NodeDelivery _delivery;
     private readonly SignalHost[] _hosts;
     private readonly SignalDestination[] _destinations;
 
-    /// <param name="open">Makes the client of an endpoint; it is disposed here.</param>
+    /// <param name="open">Creates the client of an endpoint. This class disposes of it.</param>
     /// <param name="reported">Called when <see cref="Faults"/> may have changed.</param>
     public SignalDestinations(
         IComponentHost host, NodeDelivery delivery, Func<OtlpEndpointOptions, IPushClient> open, Action reported,
@@ -49,7 +49,7 @@ internal sealed class SignalDestinations : IAsyncDisposable
         foreach (var destination in _destinations) await destination.DisposeAsync();
     }
 
-    /// <summary>Parts what a source sends by its signal.</summary>
+    /// <summary>Passes each batch of a source to the destination for its signal.</summary>
     private sealed class Inlet(SignalDestinations owner) : ITelemetryInlet
     {
         private readonly IInlet<TelemetryBatch>?[] _signals = new IInlet<TelemetryBatch>?[owner._hosts.Length];

@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Delivery.Destinations;
 
 /// <summary>Sends each push with the client of its tenant. Tenants share no connection and no token.</summary>
-/// <param name="endpoint">Has the endpoint's own credentials.</param>
+/// <param name="endpoint">The client with the endpoint's own credentials.</param>
 internal sealed class TenantPushClient(TenantTable tenants, IPushClient endpoint) : IPushClient
 {
     public ValueTask<PushAnswer> PushAsync(
@@ -39,7 +39,7 @@ internal sealed class TenantPushClient(TenantTable tenants, IPushClient endpoint
 }
 
 /// <summary>Sends each query with the client of its tenant.</summary>
-/// <param name="endpoint">Has the endpoint's own credentials.</param>
+/// <param name="endpoint">The client with the endpoint's own credentials.</param>
 internal sealed class TenantQueryClient(TenantTable tenants, ILogQuery endpoint) : ILogQuery
 {
     public async ValueTask<QueryAnswer> QueryAsync(LogPageQuery query, string tenant, CancellationToken cancel)

@@ -37,7 +37,8 @@ public sealed record TenantCredentialOptions : IValidated
     [Argument("headers")]
     public IReadOnlyDictionary<string, Secret> Headers { get; init; } = new Dictionary<string, Secret>();
 
-    /// <summary>An empty token counts as set: an unset variable must not select the endpoint's credentials.</summary>
+    /// <summary>Whether no credentials are set. An empty token counts as set, so that an unset variable does not select
+    /// the endpoint's credentials.</summary>
     internal bool IsEmpty => this is
     {
         BasicAuth: null, Authorization: null, OAuth2: null, Tls: null, BearerToken: null, BearerTokenFile: "",
@@ -64,7 +65,8 @@ public sealed record TenantCredentialOptions : IValidated
         }
     }
 
-    /// <summary>A header of <c>http_headers</c> replaces the one that names each request's tenant.</summary>
+    /// <summary>Rejects a tenant header in <c>http_headers</c>, which would override the tenant of every
+    /// request.</summary>
     internal static void CheckTenantHeader(HttpClientOptions endpoint, OptionProblems problems)
     {
         if (!endpoint.HttpHeaders.Keys.Concat(endpoint.HttpHeaderFiles.Keys).Any(IsTenantHeader)) return;

@@ -53,10 +53,10 @@ internal sealed class TenantDirectory(
         if (endpoints.Count > 0) _changed.Set();
     }
 
-    /// <summary>Starts the next round early.</summary>
+    /// <summary>Makes <see cref="RunAsync"/> check the files and lanes without waiting for its period.</summary>
     public void Wake() => _changed.Set();
 
-    /// <summary>Follows the files until it is cancelled.</summary>
+    /// <summary>Reloads the tenant files when they change, until it is cancelled.</summary>
     /// <param name="period">Longest time between two rounds.</param>
     /// <param name="refreshed">Called after each round.</param>
     public async Task RunAsync(TimeSpan period, Action refreshed, CancellationToken cancel)

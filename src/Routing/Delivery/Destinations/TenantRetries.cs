@@ -11,7 +11,7 @@ internal sealed class TenantRetries(ISettingFiles files, Func<IEnumerable<LaneSt
 {
     public static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(2);
 
-    // By lane id. Null: the lane is due for a retry.
+    // The credentials that each failing lane last tried, by lane id. Null if the lane is due for a retry.
     private Dictionary<string, (TenantOptions? Options, ulong Secrets)?> _tried = [];
 
     /// <summary>Whether a lane is failing, so that the next check is due in <see cref="PollEvery"/>.</summary>

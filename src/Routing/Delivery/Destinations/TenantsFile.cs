@@ -8,14 +8,15 @@ using Gaps = System.Collections.Generic.Dictionary<
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>The tenants whose values are not as their author may have meant them: by id, the line and the fix.
-/// </summary>
+/// <summary>The tenants in a file whose values are probably mistakes. Each id maps to a message with the line and the
+/// fix.</summary>
 internal sealed class TenantMistakes
 {
-    /// <summary>The file shows a value that Weir cannot send, so their data is held.</summary>
+    /// <summary>Tenants with a value that Weir cannot send. Their data is held in the spool.</summary>
     public Dictionary<string, string> Held { get; } = [];
 
-    /// <summary>A value is empty or has an invisible character. That may be intended, so their data is sent.</summary>
+    /// <summary>Tenants with a value that is empty or has an invisible character. That may be intended, so their data
+    /// is sent.</summary>
     public Dictionary<string, string> Suspect { get; } = [];
 }
 
@@ -23,7 +24,7 @@ internal sealed class TenantMistakes
 /// missing.</summary>
 internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider time)
 {
-    /// <summary>As many as <c>max_tenants</c> can allow.</summary>
+    /// <summary>The most tenants in a file, which is the highest value of <c>max_tenants</c>.</summary>
     private const int TenantsMax = 100_000;
 
     /// <summary>New contents must stay the same for this long: a half-written list is often valid YAML.</summary>
@@ -31,10 +32,10 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
 
     private (string? Text, string Problem)? _read;
 
-    /// <summary>Null until the file has been valid once.</summary>
+    /// <summary>The tenants of the last valid contents; null until the file has been valid once.</summary>
     public IReadOnlyList<TenantOptions>? Tenants { get; private set; }
 
-    /// <summary>Those of <see cref="Tenants"/>.</summary>
+    /// <summary>The probable mistakes in <see cref="Tenants"/>.</summary>
     public TenantMistakes Mistakes { get; private set; } = new();
 
     /// <summary>The first suspect value, with the number of the others; null if there is none.</summary>
@@ -65,9 +66,10 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
         return true;
     }
 
-    /// <param name="mistakes">Held tenants have only their id in the result.</param>
-    /// <param name="problem">The first mistake and its place. It quotes no secret.</param>
-    /// <returns>Null if there is a mistake.</returns>
+    /// <param name="mistakes">The probable mistakes. A held tenant is returned with only its id.</param>
+    /// <param name="problem">The first error that makes the file invalid, and its location. It never contains a
+    /// secret.</param>
+    /// <returns>The tenants; null if the file is invalid.</returns>
     public static IReadOnlyList<TenantOptions>? Parse(string text, out TenantMistakes mistakes, out string problem)
     {
         mistakes = new TenantMistakes();

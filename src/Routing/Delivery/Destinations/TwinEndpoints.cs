@@ -4,10 +4,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Names endpoints that have no name, and the same URL and tenant: <c>ADDRESS</c>, <c>ADDRESS#2</c>, in the
-/// order of the file. Each keeps its name when the order changes, so what waits is not sent with another's
+/// <summary>Names unnamed endpoints that have the same URL and tenant <c>ADDRESS</c>, <c>ADDRESS#2</c> and so on, in
+/// file order. Each keeps its name when the order changes, so that its backlog is not sent with another endpoint's
 /// credentials.</summary>
-/// <remarks>A name is noted with 32 bits of a hash of the credentials, as a position of the component.</remarks>
+/// <remarks>Each name is stored with a 32-bit hash of its credentials, as a source position of the component.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class TwinEndpoints(string component, ISourcePositions positions)
 {
@@ -17,9 +17,9 @@ internal sealed class TwinEndpoints(string component, ISourcePositions positions
         .Where(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal))
         .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Context, note.Offset));
 
-    /// <param name="clientOf">Gives what an endpoint authenticates with.</param>
-    /// <param name="named">Gives an endpoint a name.</param>
-    /// <returns>The endpoints in their order, of which no two have the same name.</returns>
+    /// <param name="clientOf">Returns the headers and HTTP settings with which an endpoint authenticates.</param>
+    /// <param name="named">Returns a copy of an endpoint with the given name.</param>
+    /// <returns>The endpoints in their original order, each with a unique name.</returns>
     public T[] Name<T>(
         IReadOnlyList<T> all, Func<T, (IReadOnlyDictionary<string, string> Headers, HttpClientOptions Http)> clientOf,
         Func<T, string, T> named)

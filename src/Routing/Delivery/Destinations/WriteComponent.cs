@@ -7,18 +7,18 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Component <c>loki.write</c>: configures a destination of the delivery path and says how its lanes
-/// do.</summary>
+/// <summary>Component <c>loki.write</c>: configures a destination for lines, and reports the health of its
+/// lanes.</summary>
 /// <remarks>The receiver stays the same over reloads.</remarks>
-/// <param name="open">Makes the client of an endpoint; the component disposes it.</param>
-/// <param name="openQuery">Makes the client that asks what an endpoint has stored; likewise.</param>
+/// <param name="open">Creates the push client of an endpoint. The component disposes of it.</param>
+/// <param name="openQuery">Creates the query client of an endpoint. The component disposes of it.</param>
 public sealed class WriteComponent(
     IComponentHost host, NodeDelivery delivery, Func<EndpointOptions, IPushClient> open,
     Func<EndpointOptions, LookupAddress, ILogQuery> openQuery, IClusterWriters? writers = null,
     Func<string, bool>? isUndefined = null)
     : DestinationComponent<WriteOptions, EndpointOptions>(host, delivery, writers, isUndefined)
 {
-    // One push of more gains nothing and Loki refuses 100 MiB.
+    // Caps batch_size: a larger push gains nothing, and Loki rejects pushes of 100 MiB.
     private const long BatchBytesMax = 64 * 1024 * 1024;
 
     protected override async ValueTask ApplyAsync(WriteOptions options, CancellationToken cancel)

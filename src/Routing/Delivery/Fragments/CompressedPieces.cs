@@ -3,12 +3,13 @@ using Weir.Protocol.Snappy;
 
 namespace Weir.Routing.Delivery.Fragments;
 
-/// <summary>The part of an open fragment that is compressed already. Its pieces become one block.</summary>
+/// <summary>The already compressed part of an open fragment, as Snappy pieces that are later joined into one
+/// block.</summary>
 internal sealed class CompressedPieces
 {
     private readonly List<ArraySegment<byte>> _pieces = [];
 
-    /// <summary>What the pieces yield together.</summary>
+    /// <summary>The total size of the pieces when decompressed.</summary>
     public int UncompressedBytes { get; private set; }
 
     public void Add(ReadOnlySpan<byte> plain, SnappyEncoders encoders, bool isLongMatched)
@@ -23,8 +24,8 @@ internal sealed class CompressedPieces
         UncompressedBytes += plain.Length;
     }
 
-    /// <summary>Appends its pieces to others, and begins anew.</summary>
-    /// <returns>The bytes that they will take in the joined block.</returns>
+    /// <summary>Moves the pieces to the end of another instance, and leaves this one empty.</summary>
+    /// <returns>The bytes that the moved pieces will occupy in the joined block.</returns>
     public int MoveTo(CompressedPieces others)
     {
         var bytes = 0;
@@ -41,8 +42,8 @@ internal sealed class CompressedPieces
         return bytes;
     }
 
-    /// <summary>Joins the pieces, and begins anew.</summary>
-    /// <returns>Rented from the shared pool: the caller gives it back.</returns>
+    /// <summary>Joins the pieces into one block, and leaves this instance empty.</summary>
+    /// <returns>The block, in an array from the shared pool. The caller returns the array.</returns>
     public ArraySegment<byte> Take()
     {
         var block = _pieces[0];

@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Fragments;
 
 /// <summary>A piece of a push request that the source's loop has encoded for a builder.</summary>
-/// <param name="bytes">Rented from the shared pool, and returned when this is disposed.</param>
+/// <param name="bytes">An array from the shared pool, which is returned when the part is disposed.</param>
 internal sealed class EncodedPart(byte[] bytes, FragmentFacts facts) : IBatch
 {
     private byte[] _bytes = bytes;
@@ -47,7 +47,7 @@ internal sealed class EncodedPart(byte[] bytes, FragmentFacts facts) : IBatch
         Facts = Facts with { UncompressedLength = used + field.Length };
     }
 
-    /// <summary>Gives its memory away: whoever takes it returns it to the shared pool.</summary>
+    /// <summary>Transfers the array to the caller, who must return it to the shared pool.</summary>
     public byte[] Detach()
     {
         var bytes = _bytes;

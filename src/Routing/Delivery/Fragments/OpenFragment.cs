@@ -10,15 +10,16 @@ namespace Weir.Routing.Delivery.Fragments;
 /// </remarks>
 internal sealed class OpenFragment
 {
-    /// <summary>A stream with this much in one batch is busy, until a fragment has less of it. A smaller section would
-    /// compress badly.</summary>
+    /// <summary>A stream with this many bytes in one batch gets its own section, until a fragment has fewer bytes of
+    /// it. A smaller section would compress badly.</summary>
     private const int BusyBytesMin = 16 * 1024;
 
     private const int BusyStreamsMax = 16;
 
     private readonly List<Checkpoint> _checkpoints = [];
     private readonly List<(ILossCounter Source, int Lines)> _unrepeatable = [];
-    private readonly List<(string Arrival, long Lines, long Bytes)> _came = []; // without a position
+    // Ledger counts of the lines that have no position.
+    private readonly List<(string Arrival, long Lines, long Bytes)> _came = [];
     private readonly StreamTally _streams = new();
     private readonly CompressedPieces _pieces = new();
     private readonly List<StreamElement> _elements = [];
@@ -81,8 +82,9 @@ internal sealed class OpenFragment
         _checkpoints.Add(checkpoint);
     }
 
-    /// <summary>Compresses and empties it. The result now holds the checkpoints.</summary>
-    /// <param name="source">The component that read its lines.</param>
+    /// <summary>Compresses the contents into a fragment, and resets this instance. The result takes over the
+    /// checkpoints.</summary>
+    /// <param name="source">The source component that read the lines.</param>
     public PendingFragment Seal(
         FragmentKey key, string source, IReadOnlyList<string> endpoints, SnappyEncoders encoders)
     {
@@ -92,7 +94,7 @@ internal sealed class OpenFragment
         var block = _pieces.Take();
         var facts = new FragmentFacts(BytesUsed, Entries, LineBytes,
             sections.Min(section => section.Facts.TimestampMin), sections.Max(section => section.Facts.TimestampMax));
-        // Endpoints of OTLP take it uncompressed, so it is kept for a push that follows at once.
+        // OTLP endpoints need the data decompressed, so keep the plain bytes for a push that follows at once.
         var isKept = isTelemetry
             && endpoints.Any(endpoint => endpoint != LaneKey.Decision && !Carrier.Placeholders.Contains(endpoint));
         var fragment = new Fragment(key, endpoints, facts, block)
@@ -113,7 +115,7 @@ internal sealed class OpenFragment
         return pending;
     }
 
-    /// <summary>Gives everything up. The sources read it again, or count it as lost.</summary>
+    /// <summary>Discards the contents. The sources read the lines again, or count them as lost.</summary>
     public void Abandon()
     {
         foreach (var checkpoint in _checkpoints) checkpoint.Abandon();
@@ -121,7 +123,7 @@ internal sealed class OpenFragment
         Clear();
     }
 
-    /// <summary>These lines have no position, so the fragment itself tells the ledger about them.</summary>
+    /// <summary>Counts lines that have no checkpoint, so that the fragment can carry their ledger notes.</summary>
     private void Came(string arrival, long lines, long bytes)
     {
         if (_came is [.., var last] && last.Arrival == arrival)

@@ -9,26 +9,29 @@ namespace Weir.Routing.Delivery.Fragments;
 /// <remarks>A large buffer is rented only while it contains something, so an idle tenant costs little.</remarks>
 internal sealed class OpenSection
 {
-    // A thousand tenants with some lines each must not take a large buffer each. One of this size is kept from fragment
-    // to fragment: the pool has only some dozens, and the collector would move each new one twice.
+    // The smallest buffer, so that a thousand tenants with a few lines each do not each use a large one. A buffer of
+    // this size is kept between fragments, because the pool has only some dozens and the garbage collector would move
+    // each new one twice.
     private const int BufferBytesMin = 4 * 1024;
 
     private const int AdoptedBytesMin = 64 * 1024;
 
-    // A piece of this size is as dense as a whole fragment, and is compressed while it lies in the processor's cache.
+    // A piece of this size compresses as well as a whole fragment, and is compressed while it is still in the CPU
+    // cache.
     private const int PieceBytesMin = 128 * 1024;
 
     private readonly CompressedPieces _pieces = new();
     private readonly List<StreamElement> _elements = [];
-    private LabelSet? _onlyStream; // of all entries so far; their element has no header yet
-    private byte[] _buffer = []; // what is not compressed yet
+    private LabelSet? _onlyStream; // Set while all entries belong to one stream, whose header is not written yet.
+    private byte[] _buffer = []; // the bytes that are not compressed yet
     private int _used;
     private int _entries;
     private int _lineBytes;
     private long _timestampMin = long.MaxValue;
     private long _timestampMax = long.MinValue;
 
-    /// <summary>The busy stream for which it is reserved; null if it takes all others.</summary>
+    /// <summary>The busy stream for which the section is reserved; null for the section that all other streams
+    /// share.</summary>
     public LabelSet? Owner { get; init; }
 
     public bool IsEmpty => _used == 0;
@@ -40,15 +43,16 @@ internal sealed class OpenSection
     private int MissingHeaderBytes =>
         _onlyStream is null ? 0 : PushRequestWriter.StreamHeaderBytes(_onlyStream.Stream.Length, _used);
 
-    /// <summary>Whether its entries are all of this stream. Hidden labels make no difference to Loki.</summary>
+    /// <summary>Whether all entries of the section belong to this stream. Hidden labels are ignored, because Loki does
+    /// not get them.</summary>
     public bool HasOnly(LabelSet labels)
     {
         var only = Owner ?? _onlyStream;
         return only is not null && (ReferenceEquals(only, labels) || only.Stream.SequenceEqual(labels.Stream));
     }
 
-    /// <summary>Appends one group. While all are of one stream, they form one element, because Loki's answer covers
-    /// only the last element of a request.</summary>
+    /// <summary>Appends one group of entries. As long as all groups belong to one stream, they form a single stream
+    /// element, because Loki's response covers only the last element of a request.</summary>
     public void Append(StreamGroups groups, int group, LogBatch batch, SnappyEncoders encoders)
     {
         var labels = groups.GetLabels(group);
@@ -66,8 +70,8 @@ internal sealed class OpenSection
         if (Buffered >= PieceBytesMin) CompressBuffered(encoders);
     }
 
-    /// <summary>Compresses in pieces, as for lines. A whole fragment would need buffers of 1 and 2 MiB, and the pool
-    /// keeps one of each size for every thread.</summary>
+    /// <summary>Appends an encoded part, and compresses in pieces, as for lines. Compressing a whole fragment would
+    /// need buffers of 1 and 2 MiB, and the pool keeps one of each size for every thread.</summary>
     public void AppendInPieces(EncodedPart part, SnappyEncoders encoders)
     {
         if (part.BytesUsed < AdoptedBytesMin)
@@ -82,12 +86,13 @@ internal sealed class OpenSection
         Add(part.Facts);
     }
 
-    /// <summary>Keeps the part uncompressed, for <see cref="DetachPlain"/>.</summary>
+    /// <summary>Appends an encoded part without compressing it, so that <see cref="DetachPlain"/> can return
+    /// it.</summary>
     public void Append(EncodedPart part)
     {
         if (IsEmpty && part.BytesUsed >= AdoptedBytesMin)
         {
-            // Nearly always the whole fragment: there is nothing to join.
+            // Adopt the part's buffer instead of copying it: the part is nearly always the whole fragment.
             ReturnBuffer();
             _buffer = part.Detach();
         }
@@ -100,7 +105,8 @@ internal sealed class OpenSection
         Add(part.Facts);
     }
 
-    /// <summary>Compresses the rest, and appends all to those of the fragment. Clear it before the next use.</summary>
+    /// <summary>Compresses the remaining bytes, and moves the section's pieces and elements to those of the fragment.
+    /// Call <see cref="Clear"/> before the next use.</summary>
     public FragmentSection Seal(
         CompressedPieces pieces, List<StreamElement> elements, SnappyEncoders encoders, bool isLongMatched)
     {
@@ -111,7 +117,8 @@ internal sealed class OpenSection
         return new FragmentSection(facts, _elements.Count, _pieces.MoveTo(pieces));
     }
 
-    /// <summary>Gives away the uncompressed bytes of encoded parts. The caller returns them to the pool.</summary>
+    /// <summary>Transfers the buffer with the uncompressed parts to the caller, who must return it to the shared
+    /// pool.</summary>
     public ArraySegment<byte> DetachPlain()
     {
         var plain = new ArraySegment<byte>(_buffer, 0, _used);

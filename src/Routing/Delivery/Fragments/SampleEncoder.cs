@@ -7,9 +7,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Fragments;
 
-/// <summary>Samples of a batch that go the same way.</summary>
+/// <summary>The samples of a batch that have the same target.</summary>
 /// <param name="Series">The final labels of each sample of the batch.</param>
-/// <param name="Targets">Which way each of them goes.</param>
+/// <param name="Targets">The target of each sample of the batch.</param>
 internal readonly ref struct SampleSelection(
     SampleBatch batch, ReadOnlySpan<LabelSet> series, ReadOnlySpan<int> targets, int target)
 {
@@ -26,7 +26,7 @@ internal readonly ref struct SampleSelection(
 /// labels.</summary>
 internal static class SampleEncoder
 {
-    /// <summary>Bytes of a piece at the most, save that one sample always makes one.</summary>
+    /// <summary>The maximum size of a piece. A single larger sample still gets a piece of its own.</summary>
     public const int PartBytesMax = 256 * 1024;
 
     // A tag and a length of at most 5 bytes.
@@ -34,16 +34,16 @@ internal static class SampleEncoder
 
     private const int BufferBytesMin = 16 * 1024;
 
-    /// <summary>Encodes from <paramref name="next"/> on as many samples as one piece takes.</summary>
-    /// <param name="next">Moves to the first sample that is left.</param>
-    /// <returns>Null when none is left.</returns>
+    /// <summary>Encodes as many samples as fit into one piece, starting at <paramref name="next"/>.</summary>
+    /// <param name="next">The index of the first sample to encode. It is advanced past the encoded samples.</param>
+    /// <returns>Null if no sample is left.</returns>
     public static EncodedPart? TryEncode(in SampleSelection samples, bool withExemplars, int countMax, ref int next)
     {
         var (used, count) = (0, 0);
         var (oldest, newest) = (long.MaxValue, long.MinValue);
         byte[] buffer = [];
         ReadOnlySpan<Label> lastLabels = [];
-        Range lastFields = default; // the buffer can be replaced
+        Range lastFields = default; // a range, not a span, because the buffer can be replaced
         while (next < samples.Batch.Count && count < countMax)
         {
             if (!samples.Has(next))
@@ -78,8 +78,8 @@ internal static class SampleEncoder
             used, count, used, oldest * UnixNanoseconds.PerMillisecond, newest * UnixNanoseconds.PerMillisecond));
     }
 
-    /// <summary>How far the samples of one series go on.</summary>
-    /// <param name="always">The first one is taken whatever its size.</param>
+    /// <summary>Measures the run of consecutive samples of one series that fits into the remaining room.</summary>
+    /// <param name="always">If true, the first sample is included whatever its size.</param>
     private static (int End, int Count, int Bytes) Measure(
         in SampleSelection samples, bool withExemplars, int first, int countMax, bool always, int room)
     {
@@ -111,7 +111,8 @@ internal static class SampleEncoder
         return written + wire.Length;
     }
 
-    /// <summary>What a sample has beside its value. Of a histogram with exemplars, the histogram comes first.</summary>
+    /// <summary>Returns the pre-encoded histogram and exemplars of a sample. The histogram comes first, so exemplars
+    /// can be cut off.</summary>
     private static ReadOnlySpan<byte> WireOf(SampleBatch batch, in Sample sample, bool withExemplars)
     {
         if (sample.WireLength == 0 || (!withExemplars && !sample.IsHistogram)) return default;

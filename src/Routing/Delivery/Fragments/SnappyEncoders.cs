@@ -4,14 +4,14 @@ using Weir.Protocol.Snappy;
 
 namespace Weir.Routing.Delivery.Fragments;
 
-/// <summary>Encoders to share: one is as large as a table, and only as many are in use as builders run at
+/// <summary>A pool of Snappy encoders. Each holds a large table, so there are only as many as builders that run at
 /// once.</summary>
 internal sealed class SnappyEncoders
 {
     private readonly ConcurrentBag<SnappyEncoder> _idle = [];
 
     /// <inheritdoc cref="SnappyEncoder.Compress"/>
-    /// <returns>Memory of the size needed, rented from the shared pool: the caller gives it back.</returns>
+    /// <returns>The compressed block, in an array from the shared pool. The caller returns the array.</returns>
     public ArraySegment<byte> Compress(ReadOnlySpan<byte> source, bool isLongMatched = false)
     {
         if (!_idle.TryTake(out var encoder)) encoder = new SnappyEncoder();
@@ -24,7 +24,7 @@ internal sealed class SnappyEncoders
         return new ArraySegment<byte>(block, 0, length);
     }
 
-    /// <summary>For what is rare, and may be kept for long.</summary>
+    /// <summary>Compresses into a new array, for rare blocks that may be kept for a long time.</summary>
     public byte[] CompressToArray(ReadOnlySpan<byte> source)
     {
         var block = Compress(source);

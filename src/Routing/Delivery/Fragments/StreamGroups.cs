@@ -8,18 +8,18 @@ namespace Weir.Routing.Delivery.Fragments;
 /// <summary>Groups entries of one batch by stream, in order, without allocating once it is warm.</summary>
 internal sealed class StreamGroups
 {
-    // What a stream's header takes beside its labels: two tags and two lengths of at most 5 bytes.
+    // The most bytes of a stream's header besides its labels: two tags and two lengths of at most 5 bytes.
     private const int HeaderBytesMax = 12;
     private const int None = -1;
     private const int RecentPlaces = 32;
 
     private readonly Dictionary<LabelSet, int> _index = [];
-    private readonly int[] _recent = new int[RecentPlaces]; // by hash: the group that a set had last
+    private readonly int[] _recent = new int[RecentPlaces]; // caches the group of a label set, by its hash
     private Group[] _groups = new Group[16];
     private int[] _next = [];
     private int _count;
 
-    /// <summary>Most bytes that the groups take in a push request.</summary>
+    /// <summary>An upper bound for the size of the groups in a push request.</summary>
     public int BytesMax { get; private set; }
 
     public int Entries { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class StreamGroups
 
     public LabelSet GetLabels(int group) => _groups[group].Labels;
 
-    /// <summary>The size of its encoded entries.</summary>
+    /// <summary>The size of a group's encoded entries.</summary>
     public int GetBytes(int group) => _groups[group].EntriesBytes;
 
     public void Begin(LogBatch batch)
@@ -41,7 +41,7 @@ internal sealed class StreamGroups
         if (_next.Length < batch.Count) _next = new int[batch.Count + batch.Count / 2];
     }
 
-    /// <returns>False, nothing changed, when the bytes would pass a limit; the first entry always fits.</returns>
+    /// <returns>False, with nothing changed, if the entry would exceed a limit. The first entry always fits.</returns>
     public bool TryAdd(int index, in Entry entry, int bytesMax, int lineBytesMax)
     {
         var bytes = PushRequestWriter.EntryBytes(entry.Timestamp, entry.LineLength, entry.MetadataLength);

@@ -5,20 +5,20 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Fragments;
 
 /// <summary>Counts the entries of an open fragment by stream and hour, for audits.</summary>
-/// <remarks>Costs a few instructions an entry, and a look at a table for each run of entries of one stream and
-/// slot of ten seconds.</remarks>
+/// <remarks>It costs a few instructions per entry, and one table lookup for each run of entries in the same stream and
+/// ten-second slot.</remarks>
 internal sealed class StreamTally
 {
     private readonly Dictionary<(LabelSet Labels, int Hour), HourTally> _counts = [];
     private LabelSet? _labels;
-    private long _start; // of the slot, not in it
+    private long _start; // the start of the current slot, exclusive
     private int _entries;
     private long _hash;
     private long _oldest = long.MaxValue;
     private long _newest = long.MinValue;
     private int _bytes;
 
-    /// <summary>The entries that follow are of this stream.</summary>
+    /// <summary>Sets the stream of the entries that are added next.</summary>
     public void Begin(LabelSet labels, int encodedBytes = 0)
     {
         Flush();
@@ -40,7 +40,7 @@ internal sealed class StreamTally
         _hash = unchecked(_hash + StreamCount.HashOf(timestamp));
     }
 
-    /// <summary>Gives the counts, and begins anew.</summary>
+    /// <summary>Returns the counts, and resets the tally.</summary>
     public StreamCount[] Take()
     {
         Flush();

@@ -2,12 +2,13 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Tells the ledger what became of the entries of finished fragments.</summary>
+/// <summary>Creates the acknowledgements from which the ledger counts the outcomes of finished fragments.</summary>
 internal static class Acknowledgements
 {
-    /// <param name="letters">Each is deducted from a fragment of its account.</param>
+    /// <param name="letters">The dead letters. Each one's entries are deducted from a fragment with the same
+    /// account.</param>
     /// <param name="outcomeOf">As in <see cref="ILaneQueue.Acknowledge"/>.</param>
-    /// <returns>One for each fragment, in the same order.</returns>
+    /// <returns>One acknowledgement for each fragment, in the same order.</returns>
     public static List<Acknowledgement> Create(
         string endpoint, List<Fragment> fragments, IReadOnlyList<DeadLetter> letters,
         Func<Fragment, string?>? outcomeOf, IReadOnlyList<UnverifiedLines>? unverified)

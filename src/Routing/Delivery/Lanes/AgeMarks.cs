@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Remembers when fragments of a lane were stored, to about a second and in bounded memory, whatever becomes
-/// of the wall clock.</summary>
+/// <summary>Remembers when the fragments of a lane were stored, to about a second and in bounded memory. It uses the
+/// monotonic clock, so changes of the wall clock have no effect.</summary>
 internal sealed class AgeMarks(TimeProvider time)
 {
     private const int MarksMax = 1024;
@@ -15,7 +15,7 @@ internal sealed class AgeMarks(TimeProvider time)
     public TimeSpan InputTime =>
         _marks.Count > 0 ? time.GetElapsedTime(_marks[0].At, _newestAt) - _stopped : TimeSpan.Zero;
 
-    /// <summary>A fragment that is stored now.</summary>
+    /// <summary>Records a fragment that has just been stored.</summary>
     public void Add(long id)
     {
         var now = time.GetTimestamp();
@@ -25,9 +25,11 @@ internal sealed class AgeMarks(TimeProvider time)
         _marks.Add((id, now));
     }
 
-    /// <summary>The first fragment, which another process stored.</summary>
-    /// <param name="storedAt">By the wall clock, which may have been ahead then.</param>
-    /// <param name="inputTime">Of all stored fragments; null if it is unknown.</param>
+    /// <summary>Records the lane's first fragment, if an earlier process stored it.</summary>
+    /// <param name="storedAt">The wall-clock time of storage. It can be in the future if the clock was ahead
+    /// then.</param>
+    /// <param name="inputTime">The time over which all stored fragments were received, without downtime; null if it is
+    /// unknown.</param>
     public void AddStored(long id, DateTimeOffset storedAt, TimeSpan? inputTime = null)
     {
         var age = time.GetUtcNow() - storedAt;
@@ -37,8 +39,7 @@ internal sealed class AgeMarks(TimeProvider time)
         _marks.Add((id, _newestAt - (long)(age.TotalSeconds * time.TimestampFrequency)));
     }
 
-    /// <summary>How long ago the fragment that follows <paramref name="acknowledged"/> was stored, at the
-    /// most.</summary>
+    /// <summary>An upper bound for the age of the first fragment after <paramref name="acknowledged"/>.</summary>
     public TimeSpan AgeAfter(long acknowledged)
     {
         var passed = 0;
@@ -56,7 +57,7 @@ internal sealed class AgeMarks(TimeProvider time)
 
     private void Thin()
     {
-        for (var i = 1; i < _marks.Count; i++) _marks.RemoveAt(i); // every second one
+        for (var i = 1; i < _marks.Count; i++) _marks.RemoveAt(i); // removes every second mark
         _spacing *= 2;
     }
 }

@@ -2,14 +2,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Reads what waits in the spool, and leaves it there.</summary>
+/// <summary>Reads the backlog in the spool without removing it.</summary>
 public sealed class BacklogReader(ISpool spool)
 {
     private const int FragmentsMax = 64;
     private const int BytesMax = 4 * 1024 * 1024;
 
-    /// <param name="destination">Whose fragments are read, in their order.</param>
-    /// <param name="see">Given the body of each: a Snappy block. It must not keep it.</param>
+    /// <param name="destination">The destination whose fragments are read. Each lane is read in order.</param>
+    /// <param name="see">Called with the body of each fragment, which is a Snappy block. It must not keep the
+    /// memory.</param>
     /// <exception cref="IOException">The disk failed.</exception>
     public async ValueTask ReadAsync(
         string destination, Action<ReadOnlyMemory<byte>> see, CancellationToken cancel)

@@ -21,7 +21,7 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
 
     public IReadOnlyList<string> Get(LaneKey lane) => _byLane.GetValueOrDefault(lane, []);
 
-    /// <summary>One caller at a time.</summary>
+    /// <summary>Publishes the sources that stalled lanes are blocking now. Calls must not overlap.</summary>
     public void Report(List<(string Source, FullLane By)> waiting, SpoolUsage usage)
     {
         var blocked = waiting.FindAll(one => one.By.IsStalled);

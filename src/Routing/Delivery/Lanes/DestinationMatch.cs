@@ -4,8 +4,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// its components, so component and label decide.</summary>
 internal static class DestinationMatch
 {
-    /// <returns>The same id; else the top-level one, or the only one, with the same component and label; else
-    /// null.</returns>
+    /// <returns>The candidate with the same id. Otherwise the top-level or only candidate with the same component and
+    /// label. Null if there is no such candidate.</returns>
     public static string? Find(string destination, IEnumerable<string> candidates)
     {
         var local = GetLocalId(destination);

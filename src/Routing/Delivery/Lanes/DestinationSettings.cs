@@ -7,34 +7,37 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>One endpoint of a destination. Equal settings keep their writers running over a reload.</summary>
+/// <summary>One endpoint of a destination. If a reload leaves the settings equal, the endpoint's lane writers keep
+/// running.</summary>
 public sealed record EndpointSettings
 {
-    /// <summary>Names its lanes in the spool: stable over restarts.</summary>
+    /// <summary>The name of the endpoint's lanes in the spool. It is stable across restarts.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Names that it had: what waits under them is its own, and goes first.</summary>
+    /// <summary>The endpoint's earlier names. A backlog under one of them belongs to this endpoint, and is sent
+    /// first.</summary>
     public IReadOnlyList<string> FormerNames { get; init; } = [];
 
     /// <summary>Host and port, for metrics.</summary>
     public required string Host { get; init; }
 
-    /// <summary>Tenant of entries that name none; "" for none.</summary>
+    /// <summary>The tenant for entries that have none; empty to send them without a tenant.</summary>
     public string TenantId { get; init; } = "";
 
-    /// <summary>Where pushes go. Owned by whoever made the settings.</summary>
+    /// <summary>The client for pushes. The creator of the settings disposes of it.</summary>
     public required IPushClient Client { get; init; }
 
-    /// <summary>How it is asked what it has stored, after a push of unknown outcome; null: it is not asked.</summary>
+    /// <summary>Queries the endpoint for stored entries after a push with an unknown outcome; null if it is not
+    /// queried.</summary>
     public EndpointLookup? Lookup { get; init; }
 
-    /// <summary>Bytes of lines that one push carries at the most, save that one entry is always sent.</summary>
+    /// <summary>The most bytes of lines in one push. A single larger entry is still sent.</summary>
     public int BatchBytes { get; init; } = 1024 * 1024;
 
     /// <summary>Longest wait of an entry for its fragment to fill.</summary>
     public TimeSpan BatchWait { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a push can take.</summary>
+    /// <summary>The timeout of one push request.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(500);
@@ -44,25 +47,26 @@ public sealed record EndpointSettings
     /// <summary>Failed attempts after which a push becomes a dead letter; 0: never.</summary>
     public int RetriesMax { get; init; }
 
-    /// <summary>Whether 429 is waited out; if not, such a push becomes a dead letter.</summary>
+    /// <summary>Whether a push is retried after status 429. Otherwise it becomes a dead letter.</summary>
     public bool RetryOnRateLimit { get; init; } = true;
 
-    /// <summary>Entries that one push carries at the most, save that one fragment is always sent whole.</summary>
+    /// <summary>The most entries in one push. A single fragment with more entries is still sent whole.</summary>
     public int EntriesMax { get; init; } = int.MaxValue;
 
-    /// <summary>What is older when its turn comes is dropped; zero: nothing is.</summary>
+    /// <summary>Data that is older than this when it is about to be pushed is dropped. Zero means no limit.</summary>
     public TimeSpan AgeMax { get; init; }
 
-    /// <summary>What it gets of samples.</summary>
+    /// <summary>The relabeling rules, and the kinds of sample data that the endpoint gets.</summary>
     public SampleView View { get; init; } = SampleView.Whole;
 
-    /// <summary>What each tenant may send, over all nodes together; null: as much as the endpoint takes.</summary>
+    /// <summary>The limits for each tenant, across all nodes; null if Weir applies none.</summary>
     public TenantLimits? TenantLimits { get; init; }
 
-    /// <summary>The path of its URL, where that can tell which backend it is.</summary>
+    /// <summary>The path of the endpoint's URL, if it can help to identify the backend.</summary>
     internal string Path { get; init; } = "";
 
-    /// <summary>Null if it has no URL, so that its successes are not compared with earlier ones.</summary>
+    /// <summary>The URL's entry in the history of successful responses. If it is null, successes are not compared with
+    /// earlier ones.</summary>
     internal KnownUrl? Url { get; init; }
 
     /// <summary>Whether late and fast streams get the requests and queries that prove their delivery to Loki.</summary>
@@ -71,15 +75,17 @@ public sealed record EndpointSettings
     /// <summary>Whether lines that Loki rejects as too far behind are sent again in a stream for their hour.</summary>
     internal bool TimeSharding { get; init; }
 
-    /// <summary>The least pace of a backlog of traces after an outage, for the whole fleet; 0: no pace.</summary>
+    /// <summary>The minimum rate at which a backlog of traces is sent after an outage, for the whole fleet; 0 for no
+    /// pacing.</summary>
     internal int BacklogTracesPerSecond { get; init; }
 
-    /// <summary><see cref="BacklogTracesPerSecond"/> is not just the default.</summary>
+    /// <summary>Whether <see cref="BacklogTracesPerSecond"/> was set explicitly.</summary>
     internal bool IsPaceConfigured { get; init; }
 
     internal BacklogLimit Backlog { get; init; }
 
-    /// <summary>Null: all tenants are sent with the endpoint's own credentials.</summary>
+    /// <summary>The endpoint's tenant entries; null if all tenants are sent with the endpoint's own
+    /// credentials.</summary>
     internal TenantTable? Tenants { get; init; }
 
     /// <summary>The tenant that the data of a lane is pushed for.</summary>
@@ -93,56 +99,60 @@ public sealed record EndpointSettings
     internal EndpointLookup? GetLookup(string tenant) => Tenants?.Find(ResolveTenant(tenant))?.Lookup ?? Lookup;
 }
 
-/// <summary>What a destination does with entries on the way to its endpoints.</summary>
+/// <summary>The settings of a destination: its endpoints, and how entries are labelled, limited and partitioned before
+/// the spool.</summary>
 public sealed record DestinationSettings
 {
     public IReadOnlyList<EndpointSettings> Endpoints { get; init; } = [];
 
-    /// <summary>The endpoint that has the name, or had it; null where none is configured.</summary>
+    /// <summary>Finds the endpoint with this current or former name; null if none is configured.</summary>
     public EndpointSettings? EndpointOf(string name) =>
         Endpoints.FirstOrDefault(one => one.Name == name || one.FormerNames.Contains(name));
 
-    /// <summary>By the name of an endpoint. One that is missing accepts all tenants.</summary>
+    /// <summary>The tenant rules by endpoint name. An endpoint that is not listed accepts all tenants.</summary>
     internal IReadOnlyDictionary<string, TenantRouting> Tenants { get; init; } =
         new Dictionary<string, TenantRouting>();
 
-    /// <summary>By the name of an endpoint that was replaced: the endpoint that inherits its backlog.</summary>
+    /// <summary>Maps the name of a replaced endpoint to the name of the endpoint that inherits its backlog.</summary>
     internal IReadOnlyDictionary<string, string> Successors { get; init; } = new Dictionary<string, string>();
 
     internal TenantChoice TenantChoice { get; init; } = TenantChoice.None;
 
     internal TenantRouting GetTenants(string endpoint) => Tenants.GetValueOrDefault(endpoint, TenantRouting.SendAll);
 
-    /// <summary>The tenant that entries are shown with: their own, or what the first endpoint puts there.</summary>
+    /// <summary>The tenant that is shown for entries: their own, or else the default tenant of the first
+    /// endpoint.</summary>
     internal string TenantOf(string own) => own.Length == 0 && Endpoints is [var first, ..] ? first.TenantId : own;
 
-    /// <summary>Added to every entry that does not have the label itself.</summary>
+    /// <summary>Labels that are added to every entry that does not already have them.</summary>
     public IReadOnlyList<Label> ExternalLabels { get; init; } = [];
 
-    /// <summary>Streams in a fragment at the most; entries of further ones are dropped and counted. 0: no
-    /// limit.</summary>
+    /// <summary>The most streams in a fragment, or 0 for no limit. Entries of further streams are dropped and
+    /// counted.</summary>
     public int StreamsMax { get; init; }
 
-    /// <summary>Entries in a fragment at the most.</summary>
+    /// <summary>The most entries in a fragment.</summary>
     public int EntriesMax { get; init; } = int.MaxValue;
 
-    /// <summary>How many values a label may take; null: labels are not counted.</summary>
+    /// <summary>The limit on the values of each label; null if labels are not counted.</summary>
     public CardinalityOptions? CardinalityGuard { get; init; }
 
-    /// <summary>By the name of an endpoint, or "" if all get the same samples. Empty: series are not limited.</summary>
+    /// <summary>The series limiters by endpoint name, or under "" if all endpoints get the same samples. Empty if
+    /// series are not limited.</summary>
     internal IReadOnlyDictionary<string, SeriesLimiter> SeriesLimiters { get; init; } =
         ReadOnlyDictionary<string, SeriesLimiter>.Empty;
 
-    /// <summary>Tenants that may have something here at a time.</summary>
+    /// <summary>The most tenants that may be active at a time.</summary>
     public int TenantsMax { get; init; } = 10_000;
 
-    /// <summary>Bytes of batches that wait for the fragment builders.</summary>
+    /// <summary>The most bytes of batches that may wait for the fragment builders.</summary>
     public long CapacityBytes { get; init; } = 10 * 1024 * 1024;
 
     /// <summary>Whether sources wait when the capacity is used up; if not, batches are dropped and counted.</summary>
     public bool BlockOnOverflow { get; init; } = true;
 
-    /// <summary>Over how many builders and writers the streams of a tenant are spread.</summary>
+    /// <summary>The number of partitions over which a tenant's streams are spread. Each has its own builder and lane
+    /// writer.</summary>
     public int Partitions { get; init; } = 1;
 
     /// <summary>Marks the partitions after their number has changed. See <see cref="PartitionNumber"/>.</summary>
@@ -151,13 +161,14 @@ public sealed record DestinationSettings
     internal int GetPartition(LabelSet stream) =>
         PartitionNumber.Create((int)(stream.Hash % (ulong)Math.Max(Partitions, 1)), Layout);
 
-    /// <summary>Whether fragments are for this node also in a cluster.</summary>
+    /// <summary>Whether this node pushes the fragments itself, even if it is in a cluster.</summary>
     public bool IsLocal { get; init; }
 
-    /// <summary>Chooses one of the endpoints for each record of OTLP; null: every endpoint gets all.</summary>
+    /// <summary>Chooses one endpoint for each OTLP record; null if every endpoint gets all records.</summary>
     internal RecordRouter? Router { get; init; }
 
-    /// <summary>The value of a request of OTLP that becomes its tenant; null: requests have none.</summary>
+    /// <summary>The value of a received OTLP request that becomes its tenant; null if requests have no
+    /// tenant.</summary>
     internal PassedValue? Passed { get; init; }
 
     /// <summary>How long a stop waits for writers that make progress; the rest stays in the spool.</summary>

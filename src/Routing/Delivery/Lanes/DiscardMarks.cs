@@ -5,7 +5,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>An operator has discarded some streams from the fragments of a lane, up to an id.</summary>
+/// <summary>Records that an operator has discarded some streams from the fragments of a lane, up to a fragment
+/// id.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed record DiscardMark(LaneKey Lane, long LastId, StreamFilter Streams)
 {
@@ -19,7 +20,7 @@ internal sealed record DiscardMark(LaneKey Lane, long LastId, StreamFilter Strea
         return new SourcePosition(new SourceKey(Lane.Destination, key), LastId, "");
     }
 
-    /// <returns>Null for any other position.</returns>
+    /// <returns>Null if the position is not a valid discard mark.</returns>
     public static DiscardMark? Read(SourcePosition row)
     {
         if (!row.Source.Key.StartsWith(Prefix, StringComparison.Ordinal)) return null;
@@ -47,7 +48,7 @@ internal sealed class DiscardMarks(IEnumerable<SourcePosition> stored, ISourcePo
     public DiscardMark[] List(LaneKey lane, long fragmentId) =>
         Array.FindAll(_marks, mark => mark.Lane == lane && fragmentId <= mark.LastId);
 
-    /// <summary>Call it once the spool has the mark.</summary>
+    /// <summary>Adds a mark. Call it once the mark is stored in the spool.</summary>
     public void Add(DiscardMark mark)
     {
         lock (_gate) _marks = [.. _marks, mark];

@@ -1,10 +1,10 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>The average rate at which a backlog is settled, from its first settlement on. A lane's moving average
-/// starts at zero, so at first it would predict many times the real wait. Not thread-safe.</summary>
+/// <summary>The average rate at which a backlog is delivered, measured from its first acknowledgement. A lane's moving
+/// average starts at zero, so at first it would predict many times the real wait. Not thread-safe.</summary>
 internal sealed class EarlyRate(TimeProvider time)
 {
-    // The first pushes use up the endpoint's burst.
+    // The rate is unknown for this long, because the first pushes use the endpoint's burst allowance.
     private static readonly TimeSpan TimeMin = TimeSpan.FromSeconds(3);
 
     // By then, the moving average has reached 95 % of the real rate.
@@ -13,7 +13,8 @@ internal sealed class EarlyRate(TimeProvider time)
     private long? _startedAt;
     private long _bytes;
 
-    /// <summary>0 while it is unknown, and null once the moving average is better.</summary>
+    /// <summary>The rate. It is 0 while it is still unknown, and null once the lane's moving average is more
+    /// accurate.</summary>
     public double? BytesPerSecond
     {
         get

@@ -3,22 +3,23 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>How an endpoint is asked what it has stored. All lanes of the endpoint share it, and that it
-/// refuses.</summary>
-/// <param name="query">Owned by whoever made the settings.</param>
-/// <param name="sharesServer">Queries go to the very server that takes the pushes: where no connection comes about, no
-/// push could be sent either.</param>
-/// <param name="isInsisted">A refusal does not turn it off.</param>
+/// <summary>The query client of an endpoint, and whether its queries are paused after a denial. All lanes of the
+/// endpoint share one instance.</summary>
+/// <param name="query">The query client. The creator of the settings disposes of it.</param>
+/// <param name="sharesServer">Whether queries go to the server that receives the pushes. If a query cannot connect, a
+/// push could not either.</param>
+/// <param name="isInsisted">If true, a denied query does not turn lookups off.</param>
 public sealed class EndpointLookup(ILogQuery query, bool sharesServer, bool isInsisted, TimeProvider time)
 {
-    /// <summary>How long an endpoint that let nobody read is not asked. A refusal may be a moment's: a token that is
-    /// being replaced, a gateway that restarts.</summary>
+    /// <summary>How long queries pause after the endpoint has denied one. A denial may be temporary, as when a token is
+    /// being replaced or a gateway restarts.</summary>
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMinutes(5);
 
-    /// <summary>Pushes that are looked up at once: each holds its entries and the answers.</summary>
+    /// <summary>The most pushes that are looked up at once. Each lookup holds its entries and the responses in
+    /// memory.</summary>
     private const int LookupsMax = 2;
 
-    /// <summary>Uncompressed bytes of the pushes that are looked up at once.</summary>
+    /// <summary>The most uncompressed bytes of the pushes that are looked up at once.</summary>
     private const long PushBytesMax = 8 * 1024 * 1024;
 
     private const long Never = 0;
@@ -29,12 +30,13 @@ public sealed class EndpointLookup(ILogQuery query, bool sharesServer, bool isIn
 
     public bool SharesServer => sharesServer;
 
-    /// <summary>Bounds the lookups of all lanes of the endpoint; those of another one do not wait for it.</summary>
+    /// <summary>Limits the concurrent lookups of all lanes of this endpoint. Other endpoints have their own
+    /// limit.</summary>
     internal ByteGate Gate { get; private init; } = new(PushBytesMax, LookupsMax);
 
     public bool IsOn => OffFor == TimeSpan.Zero;
 
-    /// <summary>How long it will not be asked yet; zero while it is asked.</summary>
+    /// <summary>The remaining time for which queries are paused; zero if they are not paused.</summary>
     public TimeSpan OffFor
     {
         get
@@ -45,11 +47,11 @@ public sealed class EndpointLookup(ILogQuery query, bool sharesServer, bool isIn
         }
     }
 
-    /// <summary>Creates a lookup that shares this one's limits, and is turned off and on by itself.</summary>
+    /// <summary>Creates a lookup that shares this one's limits, but is turned off and on independently.</summary>
     internal EndpointLookup Fork(ILogQuery client) => new(client, sharesServer, isInsisted, time) { Gate = Gate };
 
-    /// <summary>The endpoint let nobody read: it is left alone for <see cref="AskAgainAfter"/>.</summary>
-    /// <returns>Whether it was turned off by this.</returns>
+    /// <summary>Pauses queries for <see cref="AskAgainAfter"/>, after the endpoint has denied one.</summary>
+    /// <returns>True if this call turned lookups off.</returns>
     public bool TurnOff()
     {
         if (isInsisted || !IsOn) return false;
@@ -58,6 +60,6 @@ public sealed class EndpointLookup(ILogQuery query, bool sharesServer, bool isIn
         return true;
     }
 
-    /// <summary>It may be asked: a new configuration is in force, or it has answered.</summary>
+    /// <summary>Resumes queries, after a reload or a successful query.</summary>
     public void TurnOn() => Volatile.Write(ref _refusedAt, Never);
 }

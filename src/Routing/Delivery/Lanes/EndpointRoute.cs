@@ -2,13 +2,13 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What a spool knows of an endpoint: from the node's configuration, or from the writers of its
-/// fleet.</summary>
-/// <param name="Name">As in the keys of its lanes.</param>
-/// <param name="Rules">By tenant.</param>
+/// <summary>The routing rules and backlog limit of an endpoint, from the node's configuration or from the writers of
+/// its fleet.</summary>
+/// <param name="Name">The endpoint's name in the keys of its lanes.</param>
+/// <param name="Rules">Returns the rule for a tenant.</param>
 internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules, BacklogLimit Limit)
 {
-    /// <summary>Endpoints whose backlog it inherits.</summary>
+    /// <summary>The endpoints whose backlog this endpoint inherits.</summary>
     public IReadOnlyList<string> Predecessors { get; init; } = [];
 
     /// <summary>Whether an operator has moved the backlog of an endpoint and tenant here.</summary>
@@ -20,16 +20,17 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules
     /// <summary>Whether an endpoint of the writers gives this tenant to data without one.</summary>
     public Func<string, bool> IsDefaultTenant { get; init; } = _ => false;
 
-    /// <summary>Set for the endpoints of writers only.</summary>
+    /// <summary>Whether the endpoint has any tenant entries. It is set only for the endpoints of writers.</summary>
     public bool HasTenantEntries { get; init; }
 
-    /// <summary>An id that no entry can have goes to its lane, which makes dead letters of it.</summary>
+    /// <summary>Returns the rule for a tenant. An invalid tenant id gets <see cref="TenantRule.Send"/>, so that its
+    /// lane turns its data into dead letters.</summary>
     public TenantRule GetRule(string tenant) => TenantChoice.IsSendable(tenant) ? Rules(tenant) : TenantRule.Send;
 
     public bool Inherits(string endpoint, string tenant) =>
         Predecessors.Contains(endpoint) || IsMovedHere?.Invoke(endpoint, tenant) == true;
 
-    /// <summary>Describes the copy that it gets of a tenant's new fragments.</summary>
+    /// <summary>Describes this endpoint's copy of a tenant's new fragments.</summary>
     public CopyTarget GetTarget(string tenant) => new(Name)
     {
         FormerNames = Predecessors,

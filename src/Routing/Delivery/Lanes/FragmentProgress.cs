@@ -2,18 +2,18 @@ using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>How far the delivery of an entry has come. The numbers are stored.</summary>
+/// <summary>The delivery state of an entry. The spool stores the numeric values.</summary>
 internal enum EntryState : byte
 {
     Stored = 0,
 
-    /// <summary>The endpoint certainly lacks it.</summary>
+    /// <summary>The endpoint certainly does not have the entry.</summary>
     Unsent = 1,
 
-    /// <summary>An attempt may have stored it.</summary>
+    /// <summary>An earlier attempt may have stored the entry.</summary>
     InDoubt = 2,
 
-    /// <summary>It was accepted with a response that can hide its rejection.</summary>
+    /// <summary>The request succeeded, but its response can hide a rejection of this entry.</summary>
     Unverified = 3,
 
     Rejected = 4,
@@ -23,7 +23,7 @@ internal enum EntryState : byte
 internal sealed record Rejection(string Reason, int Status, string Detail);
 
 /// <summary>Consecutive entries of a fragment that have the same state.</summary>
-/// <param name="Why">Set for rejected entries.</param>
+/// <param name="Why">The reason for rejected entries; null for all other states.</param>
 internal sealed record EntryRange(int First, int Count, EntryState State, Rejection? Why = null)
 {
     public int End => First + Count;
@@ -38,7 +38,7 @@ internal sealed class FragmentProgress
 
     private readonly List<EntryRange> _ranges = [];
 
-    /// <param name="ranges">They must not overlap. All other entries are stored.</param>
+    /// <param name="ranges">Ranges that do not overlap. Entries outside them count as stored.</param>
     public FragmentProgress(IEnumerable<EntryRange> ranges)
     {
         foreach (var range in ranges.Where(range => range.State != EntryState.Stored).OrderBy(range => range.First))
@@ -53,7 +53,7 @@ internal sealed class FragmentProgress
     /// <summary>The entries that are not stored, in ascending order.</summary>
     public IReadOnlyList<EntryRange> Ranges => _ranges;
 
-    /// <summary>The same state for all entries, however many there are.</summary>
+    /// <summary>Creates a progress in which all entries have the same state, however many there are.</summary>
     public static FragmentProgress Create(EntryState state) => new([new EntryRange(0, int.MaxValue, state)]);
 
     /// <summary>Finds the range of an entry.</summary>
@@ -71,7 +71,8 @@ internal sealed class FragmentProgress
         return low < _ranges.Count && _ranges[low].First <= place ? _ranges[low] : StoredEntry;
     }
 
-    /// <summary>For a push that will not report which entries it sends.</summary>
+    /// <summary>Marks all unsent entries as in doubt, before a push that will not report which entries it
+    /// sends.</summary>
     public FragmentProgress PutInDoubt() =>
         new(_ranges.Select(range => range.IsWaiting ? range with { State = EntryState.InDoubt } : range));
 

@@ -3,17 +3,18 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>The backlog of one node's lane.</summary>
-/// <param name="Source">Tells the lanes of all hosts apart.</param>
-/// <param name="Bytes">Compressed.</param>
+/// <param name="Source">An id that is unique among the lanes of all hosts.</param>
+/// <param name="Bytes">The compressed size of the backlog.</param>
 internal sealed record SourceBacklog(string Source, long Bytes, TimeSpan Age)
 {
-    /// <summary>All that has entered the lane since it was opened; null if the node does not count it.</summary>
+    /// <summary>The bytes that have entered the lane since it was opened; null if the node does not count
+    /// them.</summary>
     public long? AddedBytes { get; init; }
 
-    /// <summary>It is in the spool of the node that pushes it.</summary>
+    /// <summary>Whether the backlog is in the spool of the node that pushes it.</summary>
     public bool IsLocal { get; init; }
 
-    /// <summary>From its first to its last fragment, less the time in which the node was stopped.</summary>
+    /// <summary>The time from the backlog's first fragment to its last, without the node's downtime.</summary>
     public TimeSpan InputTime { get; init; } = Age;
 }
 
@@ -38,19 +39,19 @@ internal interface ILaneQueue
     /// <summary>How many more streams of the taken fragments can be set aside.</summary>
     int SetAsideRoom => 0;
 
-    /// <summary>The progress of the taken fragments outlives their runner, so a stop need not wait for their push.
-    /// </summary>
+    /// <summary>Whether the progress of the taken fragments outlives their runner, so that a stop need not wait for
+    /// their push.</summary>
     bool KeepsProgress => false;
 
     /// <summary>Waits for fragments, then takes as many as the limit allows.</summary>
-    /// <param name="taken">Empty; takes them.</param>
-    /// <returns>Whether an earlier push with these fragments may have reached the endpoint. It is so for all of them
-    /// or for none.</returns>
+    /// <param name="taken">An empty list that receives the fragments.</param>
+    /// <returns>Whether an earlier push of these fragments may have reached the endpoint. The result applies to all of
+    /// them.</returns>
     ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel);
 
     /// <summary>Removes fragments that were delivered or became <paramref name="letters"/>. The letters are stored
     /// first. Never waits.</summary>
-    /// <param name="outcomeOf">For the ledger: what happened to a fragment that was not sent. Null when it was sent or
+    /// <param name="outcomeOf">Returns the ledger outcome of a fragment that was not sent, or null if it was sent or
     /// became a dead letter.</param>
     void Acknowledge(
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null,
@@ -70,8 +71,8 @@ internal interface ILaneQueue
     /// <summary>Returns when the noted progress would survive a kill.</summary>
     ValueTask FlushProgressAsync(CancellationToken cancel) => default;
 
-    /// <summary>Fragments count as begun when they are taken. This says that those after an id are not begun after
-    /// all, or that those up to it are by now.</summary>
+    /// <summary>Sets the highest fragment id whose push may have begun. Taken fragments count as begun by default, so
+    /// use this to lower or restore the mark.</summary>
     void NoteBegun(long to)
     {
     }
@@ -80,12 +81,12 @@ internal interface ILaneQueue
     /// stream that the taken fragments lack. The entry also stays in the queue.</summary>
     ValueTask<Fragment?> FindWitnessAsync(CancellationToken cancel) => default;
 
-    /// <summary>Sets streams aside and takes all taken fragments back. They come again without these streams, in
-    /// doubt.</summary>
+    /// <summary>Sets streams aside, and returns all taken fragments to the queue. They are later taken again without
+    /// these streams, and in doubt.</summary>
     bool TrySetAside(IReadOnlyCollection<string> streams) => false;
 
-    /// <summary>Called after a 500. If the taken fragments are a set-aside stream of a host, it takes them back,
-    /// because the host schedules their retries.</summary>
+    /// <summary>Called after a 500. If the taken fragments belong to a set-aside stream of a host, returns them to the
+    /// host, which schedules their retries.</summary>
     bool TryReturnSetAside() => false;
 
     /// <summary>Gives back fragments that were taken and not acknowledged, because the writer stops or starts

@@ -3,13 +3,13 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>Whether a push may begin.</summary>
-/// <param name="Wait">Zero: it may, and <see cref="IPushGate.Leave"/> follows it. Else: ask again after this
-/// long.</param>
-/// <param name="State">How a lane is shown that has to wait.</param>
-/// <param name="Reason">Why it waits; null where that is not worth showing.</param>
+/// <param name="Wait">Zero if the push may begin; it must then be followed by <see cref="IPushGate.Leave"/>. Otherwise
+/// the time after which to ask again.</param>
+/// <param name="State">The state to show for the lane while it waits.</param>
+/// <param name="Reason">Why the lane waits; null if that is not worth showing.</param>
 internal readonly record struct PushTurn(TimeSpan Wait, LaneState State = LaneState.Sending, Fault? Reason = null);
 
-/// <summary>Asked before each push of a lane. Any thread, never waits itself.</summary>
+/// <summary>Decides before each push of a lane whether it may begin. Thread-safe, and never blocks.</summary>
 internal interface IPushGate
 {
     /// <summary>What the lanes of this endpoint and tenant have learned from their pushes.</summary>
@@ -20,10 +20,11 @@ internal interface IPushGate
     /// <summary>Whether a push that has entered may still leave this node.</summary>
     bool IsOpen { get; }
 
-    /// <summary>The push has ended, however it did.</summary>
+    /// <summary>Call it when a push has ended, whatever its outcome.</summary>
     void Leave(int lineBytes);
 
-    /// <summary>Time since the endpoint accepted a push of any lane that shares this gate; null: not known.</summary>
+    /// <summary>The time since the endpoint accepted a push of any lane that shares this gate; null if it is
+    /// unknown.</summary>
     TimeSpan? SinceAccepted => null;
 
     void NoteAccepted()

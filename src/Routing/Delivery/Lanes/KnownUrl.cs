@@ -4,11 +4,12 @@ using Weir.Protocol.Fragments;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>The place of a configured URL in a node's <see cref="SuccessHistory"/>.</summary>
-/// <param name="Key">A hash, because the URL can contain a token.</param>
+/// <summary>Identifies a configured URL in a node's <see cref="SuccessHistory"/>.</summary>
+/// <param name="Key">A hash of the URL, which itself can contain a token.</param>
 internal sealed record KnownUrl(SuccessHistory History, string Key)
 {
-    /// <summary>The same for all URLs that its endpoint has over time, and on all writers.</summary>
+    /// <summary>Identifies the endpoint. It stays the same when the endpoint's URL changes, and is the same on all
+    /// writers.</summary>
     public string EndpointKey { get; init; } = Key;
 
     /// <summary>The id of the endpoint's lane for data without a tenant, by which remedies name the URL.</summary>
@@ -16,10 +17,10 @@ internal sealed record KnownUrl(SuccessHistory History, string Key)
 
     public FragmentKind Wire { get; init; }
 
-    /// <summary>Its path is <c>/</c>, which the gateways in front of Loki answer with 200 "OK".</summary>
+    /// <summary>Whether the URL's path is <c>/</c>, for which the gateways in front of Loki return 200 "OK".</summary>
     public bool IsRoot { get; init; }
 
-    /// <summary>Receivers answer 204 here, with few exceptions.</summary>
+    /// <summary>Whether a real receiver at this URL should return 204. There are few exceptions.</summary>
     public bool ExpectsNoContent => IsRoot || Wire == FragmentKind.LokiPush;
 
     public static KnownUrl Create(SuccessHistory history, Uri url, FragmentKind wire) =>
@@ -31,7 +32,7 @@ internal sealed record KnownUrl(SuccessHistory History, string Key)
     public static string Hash(string text) =>
         Fnv1a.Add(Fnv1a.Start, text).ToString("x16", CultureInfo.InvariantCulture);
 
-    /// <summary>The path at which most receivers of a wire accept pushes.</summary>
+    /// <summary>The path at which most receivers of this protocol accept pushes.</summary>
     public static string GetUsualPath(FragmentKind wire) => wire switch
     {
         FragmentKind.LokiPush => "/loki/api/v1/push",

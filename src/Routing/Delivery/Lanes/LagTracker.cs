@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>How a lane with old data is doing; the higher, the worse. Messages between nodes carry the numbers.
-/// </summary>
+/// <summary>The trend of a lane whose backlog is old; higher values are worse. Messages between nodes carry the numeric
+/// values.</summary>
 internal enum LagTrend
 {
     /// <summary>The data is recent, or there is no verdict yet.</summary>
@@ -26,18 +26,20 @@ internal sealed class LagTracker(TimeProvider time)
     /// <summary>From this age, data is late although all pushes succeed.</summary>
     public static readonly TimeSpan LagMax = TimeSpan.FromMinutes(5);
 
-    /// <summary>Below <see cref="TroubledLagMax"/>, so that a lag of about a minute does not flap.</summary>
+    /// <summary>The lag below which a lane has recovered. It is less than <see cref="TroubledLagMax"/>, so that a lag
+    /// of about a minute does not flap.</summary>
     private static readonly TimeSpan RecoveredLag = TimeSpan.FromSeconds(45);
 
     /// <summary>A backlog that needs longer than this at its current rate is not catching up.</summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromHours(1);
 
-    /// <summary>How long a lane may finish no push, and how long it must catch up to count as recovering.</summary>
+    /// <summary>The longest time without a finished push that still counts as progress. Also how long a lane must catch
+    /// up before it counts as recovering.</summary>
     private static readonly TimeSpan Steady = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan SampleEvery = TimeSpan.FromSeconds(10);
 
-    private readonly List<Sample> _samples = []; // of the last LagMax, oldest first
+    private readonly List<Sample> _samples = []; // covers at most the last LagMax, oldest first
     private long _finishedAt = time.GetTimestamp();
     private long _behindAt;
 
@@ -57,7 +59,7 @@ internal sealed class LagTracker(TimeProvider time)
     public void Update(long backlogBytes, TimeSpan lag, bool isTroubled)
     {
         if (IsSampleDue) _samples.Add(new Sample(time.GetTimestamp(), backlogBytes));
-        // Half of the lag leaves out the rise of a first read, and still evens out bursts.
+        // A window of half the lag excludes the initial growth of a first read, and still evens out bursts.
         var window = lag / 2 < LagMax ? lag / 2 : LagMax;
         while (_samples.Count > 1 && time.GetElapsedTime(_samples[1].At) >= window) _samples.RemoveAt(0);
 

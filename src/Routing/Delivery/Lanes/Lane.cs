@@ -16,15 +16,18 @@ namespace Weir.Routing.Delivery.Lanes;
 internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Window window, TimeProvider time)
     : ILaneQueue
 {
-    /// <summary>Compressed bytes read from the spool at once: about what one push of 1 MiB takes.</summary>
+    /// <summary>Compressed bytes that are read from the spool at once, which is about enough for one push of 1
+    /// MiB.</summary>
     private const int ReadBytesMax = 512 * 1024;
 
-    /// <summary>The same for a few lanes whose writers take as many bytes of lines at a time, or more.</summary>
+    /// <summary>The read size for lanes whose writers take at least this many bytes of lines at a time. Only a few
+    /// lanes may use it at once.</summary>
     private const int LargeReadBytesMax = 6 * ReadBytesMax;
 
     private const int ReadFragmentsMax = 256;
 
-    /// <summary>An outage leaves a small fragment for each second.</summary>
+    /// <summary>The most fragments in a large read. It is high because an outage leaves one small fragment for each
+    /// second.</summary>
     private const int LargeReadFragmentsMax = 1000;
 
     /// <summary>Bytes of lines from which a late fragment looks like the first read of old files.</summary>
@@ -53,7 +56,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _settledTo;
     private long? _lateAt; // when the runner last took late fragments
     private volatile bool _isAtBarrier;
-    private bool _hasLargeRead; // until the last fragment of it is released
+    private bool _hasLargeRead; // holds a large-read permit, until the read's last fragment is released
     private long _usedAt = time.GetTimestamp();
 
     public LaneKey Key => key;
@@ -70,20 +73,22 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     public LaneGroup Group { get; init; } = new();
 
-    /// <summary>Null if the progress of its pushes is not kept.</summary>
+    /// <summary>Stores the progress of unfinished pushes; null if it is not stored.</summary>
     public ProgressStore? Progress { get; init; }
 
     public OvertakenMarks? Overtaken { get; init; }
 
     public bool KeepsProgress => Progress is not null;
 
-    /// <summary>Its runner sends nothing, so the order does not matter. Set it while the lane has no runner.</summary>
+    /// <summary>True if the runner sends nothing, so that the order does not matter. Set it while the lane has no
+    /// runner.</summary>
     public bool IgnoresBarrier { get; set; }
 
-    /// <summary>Its runner waits for older fragments of another lane.</summary>
+    /// <summary>Whether the runner is waiting for older fragments of another lane.</summary>
     public bool IsAtBarrier => _isAtBarrier;
 
-    /// <summary>No fragment up to this id waits here. It is exact once the runner has seen the next fragment.</summary>
+    /// <summary>The lane has no fragment with this id or a lower one. The value is exact once the runner has seen the
+    /// next fragment.</summary>
     public long SettledTo
     {
         get
@@ -110,7 +115,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <summary>The entries of the backlog.</summary>
+    /// <summary>The number of entries in the backlog.</summary>
     public long Entries
     {
         get
@@ -141,7 +146,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     /// <inheritdoc cref="LaneStatus.DroppedEntries"/>
     public long DroppedEntries => IsEmpty ? 0 : Volatile.Read(ref _droppedEntries);
 
-    /// <summary>Its status while it has no writer.</summary>
+    /// <summary>The status to show while the lane has no runner.</summary>
     public LaneStatus StatusAsOrphan
     {
         get
@@ -151,7 +156,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <summary>How long it has been empty without new fragments.</summary>
+    /// <summary>How long the lane has been empty without new fragments.</summary>
     public TimeSpan IdleFor
     {
         get
@@ -255,7 +260,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             bool isInDoubt;
             lock (_gate)
             {
-                if (_ready.TryPeek(out var first) && first.Id > barrier) continue; // it has just arrived
+                // the fragment arrived after the barrier was checked
+                if (_ready.TryPeek(out var first) && first.Id > barrier) continue;
                 isInDoubt = Take(taken, limit, barrier);
                 (after, until) = (_cursors.LoadedTo, _cursors.LastId);
             }
@@ -299,7 +305,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     public ValueTask FlushProgressAsync(CancellationToken cancel) => Progress?.FlushAsync(cancel) ?? default;
 
-    /// <summary>Releases taken fragments whose acknowledgements the committer or the spool has.</summary>
+    /// <summary>Removes taken fragments whose acknowledgements have already been passed to the committer or the
+    /// spool.</summary>
     public void Remove(List<Fragment> fragments)
     {
         if (fragments.Count > 0) Progress?.Forget(key, fragments[^1].Id);
@@ -327,7 +334,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     }
 
     /// <summary>Drops the oldest fragments, except those that a runner has taken and may still deliver.</summary>
-    /// <param name="bytesMax">Compressed; one fragment is dropped even if it is larger.</param>
+    /// <param name="bytesMax">The most compressed bytes to drop. One fragment is dropped even if it is larger.</param>
     public async ValueTask<(int Entries, long LineBytes)> DropOldestAsync(long bytesMax, CancellationToken cancel)
     {
         long after, until;
@@ -418,9 +425,10 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <summary>Ids have gaps, so only the next fragment shows how far the lane has settled. Requires that the runner
-    /// holds no fragments.</summary>
-    /// <returns>The first fragment in memory or 0, and the newest fragment.</returns>
+    /// <summary>Advances <see cref="SettledTo"/> to just before the next fragment, because ids have gaps. The runner
+    /// must hold no fragments.</summary>
+    /// <returns>The id of the first fragment in memory, or 0 if there is none, and the id of the newest
+    /// fragment.</returns>
     private (long NextId, long LastId) PublishNext()
     {
         lock (_gate)
