@@ -23,7 +23,7 @@ public sealed class NodeDelivery : IAsyncDisposable
 {
     private static readonly TimeSpan OrphansEvery = TimeSpan.FromMinutes(1);
 
-    /// <summary>A tenant without new lines for this long, and with nothing waiting, is forgotten.</summary>
+    /// <summary>A tenant with no backlog and no new lines for this long is forgotten.</summary>
     public static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(50);
@@ -44,8 +44,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     private Task _committing = Task.CompletedTask;
     private Task _watching = Task.CompletedTask;
 
-    /// <param name="spool">The caller owns it, and keeps it open as long as this exists.</param>
-    /// <param name="cluster">The way to a fleet; null: this node's writers push the fragments.</param>
+    /// <param name="spool">The spool. The caller owns it, and keeps it open as long as this object exists.</param>
+    /// <param name="cluster">The route to a fleet; null if this node pushes its fragments itself.</param>
     public NodeDelivery(
         ISpool spool, LabelSets labels, NodeEvents events, TimeProvider time, Random random,
         FragmentRoute? cluster = null)
@@ -98,10 +98,10 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     public SpoolUsage SpoolUsage => _spool.Usage;
 
-    /// <summary>A drain also waits for lanes in trouble, because the spool will not outlast the process.</summary>
+    /// <summary>If true, a drain also waits for failing lanes, as the spool will not outlast the process.</summary>
     internal bool IsLastChance { get; set; }
 
-    /// <summary>Compressed bytes that stay in the spool; known once this is disposed.</summary>
+    /// <summary>The compressed bytes left in the spool. It is set when this object is disposed.</summary>
     internal long BytesLeft { get; private set; }
 
     /// <summary>Reads the tenants that the host's token allows; empty for all.</summary>
@@ -113,7 +113,7 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     public BacklogReader Backlogs => new(_spool);
 
-    /// <summary>What is wrong with the spool, and what to do; null when nothing is. A loss is shown for an hour, its
+    /// <summary>The spool's current problem and its remedy; null if there is none. A loss is shown for an hour, but its
     /// dead letters stay.</summary>
     public string? SpoolTrouble =>
         _context.Events.SpoolTrouble ?? _context.Events.HeldSources.ReserveFault?.Message
@@ -122,7 +122,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Lanes that operators have paused.</summary>
     public LanePauses Pauses => _context.Pauses;
 
-    /// <summary>Readers that follow the lines of this node.</summary>
+    /// <summary>The live tails that follow the lines of this node.</summary>
     public LineTaps Taps => _context.Taps;
 
     internal SeriesTaps SeriesTaps => _context.SeriesTaps;
@@ -146,7 +146,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Whether sources wait because the destination has no endpoint.</summary>
     public bool IsHeld(string destination) => Find(destination)?.IsHeld ?? false;
 
-    /// <summary>Whether the destination lately had more tenants than it may have.</summary>
+    /// <summary>Whether the destination recently had more tenants than <c>max_tenants</c> allows.</summary>
     public bool HasTooManyTenants(string destination) => Find(destination)?.Tenants.IsFull ?? false;
 
     /// <summary>Loads the backlogs of earlier processes. Call it once, before the graph runs.</summary>
@@ -191,8 +191,8 @@ public sealed class NodeDelivery : IAsyncDisposable
                 await _context.Committer.RunBetweenCommitsAsync(() => default, _stop.Token);
         }, _stop.Token);
 
-    /// <summary>Accepts nothing more, makes everything durable, and gives writers that make
-    /// progress time to finish.</summary>
+    /// <summary>Removes a destination: stops its input, makes its data durable, and lets lanes that make progress
+    /// drain.</summary>
     public async ValueTask RemoveAsync(string destination, CancellationToken cancel)
     {
         if (Find(destination) is not { } removed) return;
@@ -206,7 +206,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Commits the data that is on its way to the spool, so that the lanes show it.</summary>
     internal ValueTask FlushAsync(CancellationToken cancel) => _context.Committer.FlushAsync(cancel);
 
-    /// <summary>Sends dead letters again, to the endpoints that refused them.</summary>
+    /// <summary>Sends dead letters again, to the endpoints that rejected them.</summary>
     /// <returns>Number of letters.</returns>
     /// <exception cref="IOException">The disk failed or has no room.</exception>
     public async ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel)
@@ -255,14 +255,14 @@ public sealed class NodeDelivery : IAsyncDisposable
             KeepsEndpoints = Find(move.Lane.Destination) is { Views.Count: > 1 } or { Settings.Router: not null },
         }, timeMax, _stop.Token);
 
-    /// <summary>Discards what waits for an endpoint that is not configured. When it is
-    /// cancelled, the rest stays.</summary>
-    /// <param name="lane">As in <see cref="LanePauses.IdOf(in LaneKey)"/>.</param>
+    /// <summary>Discards the backlog of an endpoint that is not configured. If it is cancelled, the rest of the backlog
+    /// stays.</summary>
+    /// <param name="lane">The lane's id from <see cref="LanePauses.IdOf(in LaneKey)"/>.</param>
     /// <returns>Number of entries.</returns>
     public ValueTask<long> DiscardAsync(string lane, CancellationToken cancel) => DiscardAsync(lane, false, cancel);
 
-    /// <param name="isForced">Also if the endpoint is configured.</param>
-    /// <param name="onlySetAside">Only the streams that the lane has set aside.</param>
+    /// <param name="isForced">If true, discards the backlog even if the endpoint is configured.</param>
+    /// <param name="onlySetAside">If true, discards only the streams that the lane has set aside.</param>
     internal async ValueTask<long> DiscardAsync(
         string lane, bool isForced, CancellationToken cancel, bool onlySetAside = false)
     {
@@ -286,7 +286,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         return discarder.Result;
     }
 
-    /// <summary>Commits the rest and stops all writers. What is not delivered stays in the spool.</summary>
+    /// <summary>Commits pending data and stops all writers. Undelivered data stays in the spool.</summary>
     public async ValueTask DisposeAsync()
     {
         var destinations = ListDestinations();
@@ -348,8 +348,8 @@ public sealed class NodeDelivery : IAsyncDisposable
         }
     }
 
-    /// <summary>Makes durable what was accepted. A spool that accepts nothing must not block a stop. The sources then
-    /// read the rest again after the next start.</summary>
+    /// <summary>Makes a destination's accepted data durable. It gives up after the timeout, so that a full or failing
+    /// spool cannot block a stop. Sources then read the rest again after the next start.</summary>
     private async ValueTask StoreAsync(Destination stopping, TimeSpan timeout, CancellationToken cancel)
     {
         using var late = new CancellationTokenSource(timeout, _context.Time);
@@ -365,7 +365,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits only for lanes that make progress. Waiting for a lane in trouble does not help.</summary>
+    /// <summary>Waits for the lanes that make progress to empty. It does not wait for failing lanes.</summary>
     private async ValueTask DrainAsync(string destination, TimeSpan timeout, CancellationToken cancel)
     {
         for (var started = _context.Time.GetTimestamp(); _context.Time.GetElapsedTime(started) < timeout;)

@@ -10,17 +10,19 @@ namespace Weir.Routing.Delivery.Lanes;
 /// </summary>
 internal static partial class LaneErrors
 {
-    /// <summary>The fact with an endpoint's response or a network error.</summary>
+    /// <summary>The name of the fact that holds an endpoint's response or a network error.</summary>
     public const string Answer = "answer";
 
-    /// <summary>Marks a fault of which a writer has told a host only the kind and the status.</summary>
+    /// <summary>Marks a fault whose details a writer has withheld from a host, which gets only the kind and the
+    /// status.</summary>
     public const string Withheld = "withheld";
 
     /// <summary>Marks a failure whose first retry is pending. It is no problem yet, because a load balancer causes one
     /// whenever it closes an idle connection just as a request arrives.</summary>
     public const string FirstFailure = "is_first";
 
-    /// <summary>Keeps a state with 500 failing lanes below its size limit.</summary>
+    /// <summary>The longest fact value. It keeps a node's state with 500 failing lanes below the message size
+    /// limit.</summary>
     private const int FactLengthMax = 200;
 
     public static bool IsWithheld(Fault? fault) => fault?[Withheld].Length > 0;
@@ -62,7 +64,8 @@ internal static partial class LaneErrors
         return status == 0 ? text : text.Length == 0 ? $"status {status}" : $"status {status}: {text}";
     }
 
-    /// <summary>Leaves out the texts, because the enclosing message has the last error.</summary>
+    /// <summary>Encodes a fault for a message between nodes. Its texts are left out, because the enclosing message has
+    /// the last error.</summary>
     public static FaultState Write(Fault fault)
     {
         var state = new FaultState { Code = fault.Code, Level = (int)fault.Level };
@@ -71,7 +74,8 @@ internal static partial class LaneErrors
         return state;
     }
 
-    /// <param name="lastError">Also the cause of a code that this release does not know.</param>
+    /// <param name="lastError">The lane's last error. It also serves as the cause if this release does not know the
+    /// fault's code.</param>
     public static Fault Read(FaultState state, string lastError)
     {
         var fault = FaultMessages.Read(new FaultState(state) { Cause = lastError });

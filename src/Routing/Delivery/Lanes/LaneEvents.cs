@@ -5,12 +5,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What becomes of lanes and of entries that are not delivered.</summary>
+/// <summary>The log messages and metrics for lanes, and for entries that are not delivered.</summary>
 internal sealed class LaneEvents(NodeEvents node)
 {
     private readonly PushFamilies _lines = PushFamilies.OfLines(node.Metrics);
 
-    // Nodes without metrics do not list them.
+    // Created on first use, so that a node does not export metrics for signals that it never sends.
     private readonly Lazy<PushFamilies> _samples = new(() => PushFamilies.OfSamples(node.Metrics));
     private readonly Lazy<PushFamilies> _records = new(() => PushFamilies.OfTelemetry(node.Metrics, "log_records"));
     private readonly Lazy<PushFamilies> _points = new(() => PushFamilies.OfTelemetry(node.Metrics, "metric_points"));
@@ -26,7 +26,7 @@ internal sealed class LaneEvents(NodeEvents node)
         var family = DropReason.IsOnPurpose(reason) ? families.DroppedEntries
             : families.FailedEntries ?? families.DroppedEntries;
         var counted = family.With(component, host, tenant, reason);
-        // Said once for each reason; the counter tells the rest.
+        // Log only the first drop for each reason. The counter shows the rest.
         if (counted.Value == 0)
         {
             var content = FragmentKinds.ContentOf(component);
@@ -46,7 +46,7 @@ internal sealed class LaneEvents(NodeEvents node)
             ? PushFamilies.OfTelemetry(new MetricRegistry(), "spans") : FamiliesOf(component);
         // Alloy's alerts add the failed to the sent records, which matches only a series without a reason.
         if (families.IsTelemetry) families.FailedEntries!.With(component, host, tenant, "");
-        // Shown as 0 before anything is refused: a panel without data looks like one that does not work.
+        // Export 0 before anything is rejected, because a dashboard panel without data looks broken.
         (families.FailedEntries ?? families.DroppedEntries).With(component, host, tenant, DropReason.IngesterError);
         families.DroppedBytes.With(component, host, tenant, DropReason.IngesterError);
         families.Shards?.With(component, host, tenant).Set(1);
@@ -101,7 +101,7 @@ internal sealed class LaneEvents(NodeEvents node)
     public void TenantsRefused(string destination, int tenantsMax, int entries)
     {
         var counted = _tenantsRefused.With(destination);
-        // Said once; the component's health and the counter tell the rest.
+        // Log only the first time. The component's health and the counter show the rest.
         if (counted.Value == 0)
         {
             node.Log.Write(LogSeverity.Warn, destination,
@@ -129,12 +129,12 @@ internal sealed class LaneEvents(NodeEvents node)
     };
 }
 
-/// <summary>The series that a lane counts on, taken once.</summary>
+/// <summary>The metric series that one lane updates, looked up once.</summary>
 internal sealed record LaneMetrics(
     Metric SentBytes, Metric SentEntries, Metric Retries, Metric RequestSize, Metric Propagation,
     Func<string, Metric> RequestDuration)
 {
-    /// <summary>Null where nobody asks for it, as the next.</summary>
+    /// <summary>Null, like <see cref="NewestSent"/>, unless the lane pushes samples.</summary>
     public Metric? RetriedEntries { get; init; }
 
     public SentProgress? NewestSent { get; init; }

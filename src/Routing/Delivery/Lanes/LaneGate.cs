@@ -18,7 +18,8 @@ internal sealed class LaneGate(TenantGate tenant, bool isSide) : IPushGate
     {
         if (isSide && !tenant.Priority.TryTakeTurn(this))
         {
-            // Without a configured limit, a queue of side lanes would outlast its cause and slow all of them.
+            // Join the queue only if a limit is configured. Otherwise the queue of side lanes would outlast its cause,
+            // and slow all of them.
             if (tenant.HasLimits) tenant.Priority.AddClaim(this, Yield.Wait);
             return Yield;
         }
@@ -32,7 +33,7 @@ internal sealed class LaneGate(TenantGate tenant, bool isSide) : IPushGate
     public void Leave(int lineBytes)
     {
         tenant.Leave(lineBytes);
-        tenant.Priority.AddClaim(this, TimeSpan.Zero); // until the push turns out to be accepted
+        tenant.Priority.AddClaim(this, TimeSpan.Zero); // NoteAccepted removes this claim
     }
 
     public void NoteAccepted()

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Gauges of lanes, read when metrics are collected: of a node's own, or of those in the shards that it
-/// owns.</summary>
+/// <summary>Exports gauges for a node's own lanes, or for the lanes in the shards that it owns. They are computed when
+/// metrics are collected.</summary>
 internal sealed class LaneGauges(MetricRegistry metrics, Func<IReadOnlyList<LaneStatus>> lanes)
 {
     private static readonly string[] Labels = ["component_id", "endpoint", "tenant", "partition"];

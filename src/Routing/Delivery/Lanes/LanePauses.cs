@@ -7,19 +7,20 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What an operator last wanted of a lane.</summary>
-/// <param name="Lane">As <see cref="LanePauses.IdOf"/> names it.</param>
+/// <summary>An operator's latest decision to pause or resume a lane.</summary>
+/// <param name="Lane">The lane's id from <see cref="LanePauses.IdOf"/>.</param>
 public sealed record LanePause(string Lane, bool IsPaused, DateTimeOffset ChangedAt);
 
-/// <summary>What operators want of lanes. The fragments of a paused one wait, everything else goes on; one that waits
-/// to try again can be told to do so at once. Any thread.</summary>
-/// <remarks>Of pauses nodes tell each other; for each lane the newest word counts.</remarks>
+/// <summary>Holds the lanes that operators have paused, and lets an operator end a lane's backoff early. A paused lane
+/// keeps its fragments, while other lanes continue. Thread-safe.</summary>
+/// <remarks>Nodes exchange their pauses. For each lane, the latest change wins.</remarks>
 public sealed class LanePauses(TimeProvider time)
 {
-    /// <summary>Lanes remembered; the longest resumed are forgotten first.</summary>
+    /// <summary>The most lanes that are remembered. At the limit, the lane that was resumed longest ago is
+    /// forgotten.</summary>
     public const int LanesMax = 1000;
 
-    /// <summary>Characters of a lane's id.</summary>
+    /// <summary>The length of a lane's id, in characters.</summary>
     public const int IdLength = 16;
 
     private readonly Lock _gate = new();
@@ -28,10 +29,10 @@ public sealed class LanePauses(TimeProvider time)
     private readonly ChangeSignal _changed = new();
     private readonly HashSet<Wait> _waits = [];
 
-    /// <summary>A word has come in force. Not under a lock.</summary>
+    /// <summary>Raised after a lane was paused or resumed, outside the lock.</summary>
     internal event Action<LanePause>? Changed;
 
-    /// <summary>Everything that an operator ever wanted, as far as it is remembered.</summary>
+    /// <summary>The latest pause or resume of each remembered lane.</summary>
     public IReadOnlyList<LanePause> All
     {
         get
@@ -40,8 +41,8 @@ public sealed class LanePauses(TimeProvider time)
         }
     }
 
-    /// <summary>Names a lane over the whole cluster: whatever node or shard it is on.</summary>
-    /// <returns>16 hexadecimal digits: FNV-1a over the three, parted by zero.</returns>
+    /// <summary>Computes the id of a lane, which is the same on every node and shard of a cluster.</summary>
+    /// <returns>16 hexadecimal digits: the FNV-1a hash of the three arguments, separated by zeros.</returns>
     public static string IdOf(string destination, string endpoint, string tenant)
     {
         var hash = Fnv1a.Start;
@@ -54,16 +55,16 @@ public sealed class LanePauses(TimeProvider time)
 
     public bool IsPaused(string lane) => Volatile.Read(ref _paused).Contains(lane);
 
-    /// <summary>An operator's word, now.</summary>
-    /// <returns>False when there are too many.</returns>
+    /// <summary>Pauses or resumes a lane at an operator's request.</summary>
+    /// <returns>False if <see cref="LanesMax"/> other lanes are already paused.</returns>
     public bool TrySet(string lane, bool isPaused)
     {
-        // As exact as nodes tell each other.
+        // Use milliseconds, the precision of the messages between nodes.
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         LanePause pause;
         lock (_gate)
         {
-            // Whatever the clocks say, the operator knew what stood before.
+            // The new change must win over the known one, even if another node's clock is ahead.
             if (_all.TryGetValue(lane, out var known))
                 now = Math.Max(now, known.ChangedAt.ToUnixTimeMilliseconds() + 1);
             pause = new LanePause(lane, isPaused, DateTimeOffset.FromUnixTimeMilliseconds(now));
@@ -74,8 +75,8 @@ public sealed class LanePauses(TimeProvider time)
         return true;
     }
 
-    /// <summary>What another node knows.</summary>
-    /// <returns>Whether it was news.</returns>
+    /// <summary>Applies a pause or resume that another node has reported, unless a later one is known.</summary>
+    /// <returns>Whether it was applied.</returns>
     public bool Merge(LanePause pause)
     {
         lock (_gate)
@@ -88,7 +89,7 @@ public sealed class LanePauses(TimeProvider time)
         return true;
     }
 
-    /// <summary>Returns when the lane is not paused.</summary>
+    /// <summary>Waits until the lane is not paused.</summary>
     public async ValueTask ResumedAsync(string lane, CancellationToken cancel)
     {
         while (true)
@@ -99,8 +100,8 @@ public sealed class LanePauses(TimeProvider time)
         }
     }
 
-    /// <summary>Waits for that time, or until an operator wants the lane to try again.</summary>
-    /// <returns>Whether one did.</returns>
+    /// <summary>Waits for the delay, or until <see cref="Retry"/> is called for the lane.</summary>
+    /// <returns>True if a retry ended the wait early.</returns>
     public async ValueTask<bool> DelayAsync(string lane, TimeSpan delay, CancellationToken cancel)
     {
         var wait = new Wait(lane);
@@ -115,8 +116,8 @@ public sealed class LanePauses(TimeProvider time)
         }
     }
 
-    /// <summary>An operator wants the lane to try again at once.</summary>
-    /// <returns>Whether it waited for that.</returns>
+    /// <summary>Ends a lane's backoff, so that it tries again at once.</summary>
+    /// <returns>Whether the lane was waiting in <see cref="DelayAsync"/>.</returns>
     public bool Retry(string lane)
     {
         Wait[] ended;

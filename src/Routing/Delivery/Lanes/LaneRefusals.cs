@@ -7,7 +7,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What an endpoint refused of a lane for good: in all, and lately. Any thread.</summary>
+/// <summary>Counts the entries of a lane that its endpoint has permanently rejected, in total and in the last few
+/// minutes. Thread-safe.</summary>
 internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 {
     private const string PartlyStored = "are partly stored, and all of them become dead letters";
@@ -19,7 +20,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly long[] _lately = new long[Buckets];
-    private readonly List<Tally> _kinds = []; // of recent rejections, the latest first
+    private readonly List<Tally> _kinds = []; // recent rejections by kind, the latest first
     private readonly long _startedAt = time.GetTimestamp();
     private long _bucket;
     private long _all;
@@ -33,8 +34,8 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
         Add(letter.Facts.Entries, letter.Reason, letter.StatusCode, letter.Detail, example);
     }
 
-    /// <param name="detail">What the endpoint said.</param>
-    /// <param name="example">A series of the entries, for the fault to name.</param>
+    /// <param name="detail">The text of the endpoint's response.</param>
+    /// <param name="example">One of the rejected series, for the fault to name.</param>
     public void Add(int entries, string reason, int status, string detail, string? example = null)
     {
         lock (_gate)
@@ -47,7 +48,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             var isPartial = reason == DropReason.PartlyStored && wire != FragmentKind.LokiPush;
             var fate = isPartial ? PartlyStored : "become dead letters";
             var kind = Rejections.Classify(lane.Tenant, reason, detail);
-            // Its usual remedy, a resend to time shards, would duplicate the stored lines.
+            // The usual remedy for "too far behind", a resend to time shards, would duplicate lines that may be stored.
             var isLookedUp = reason == DropReason.Unconfirmed && wire == FragmentKind.LokiPush;
             if (isLookedUp && kind == RejectionFaults.TooFarBehind) kind = RejectionFaults.Unconfirmed;
             if (wire == FragmentKind.OtlpLogs && kind == RejectionFaults.TooFarBehind)
@@ -64,14 +65,15 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
         }
     }
 
-    /// <summary>It is sent again. Refused anew, its entries would count twice.</summary>
+    /// <summary>Subtracts a dead letter that is being resent, so that its entries do not count twice if they are
+    /// rejected again.</summary>
     public void TakeBack(RefusedLetter letter)
     {
         lock (_gate)
         {
             Advance();
             _all = Math.Max(_all - letter.Entries, 0);
-            // After a resend, what is rejected again comes first.
+            // Reset the tallies, so that the status shows the reason of rejections after the resend first.
             for (var i = 0; i < _kinds.Count; i++) _kinds[i] = _kinds[i] with { Entries = 0 };
             long rest = time.GetUtcNow() - letter.At < LaneStatus.Lately ? letter.Entries : 0;
             for (var age = 1; age <= Buckets; age++) // the oldest first
@@ -110,7 +112,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
         return reader.Read() == WriteToken.Series ? SeriesText.Of(reader.Labels) : null;
     }
 
-    /// <summary>Forgets what is no longer late.</summary>
+    /// <summary>Advances to the current minute, and drops the counts that are no longer recent.</summary>
     private void Advance()
     {
         var now = (long)(time.GetElapsedTime(_startedAt) / BucketTime);
@@ -120,6 +122,6 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
         _kinds.RemoveAll(tally => now - tally.Bucket >= Buckets);
     }
 
-    /// <param name="Bucket">Of its latest rejection.</param>
+    /// <param name="Bucket">The minute bucket of the latest rejection of this kind.</param>
     private sealed record Tally(Fault Fault, long Entries, long Bucket);
 }

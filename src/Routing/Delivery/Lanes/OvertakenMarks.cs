@@ -8,14 +8,15 @@ namespace Weir.Routing.Delivery.Lanes;
 /// order" can mean "already stored".</summary>
 internal enum SendOrder : byte
 {
-    /// <summary>None.</summary>
+    /// <summary>No newer samples have been sent.</summary>
     Newest,
 
-    /// <summary>Those of later pushes, which began after this one had ended. A kill has lost its acknowledgement.
-    /// </summary>
+    /// <summary>Later pushes may have been sent, but only after this one had ended. A kill has lost this push's
+    /// acknowledgement.</summary>
     Followed,
 
-    /// <summary>Any, because the push has moved or resent samples.</summary>
+    /// <summary>Any newer samples may have been sent, because this push has samples that were moved or
+    /// resent.</summary>
     Overtaken,
 }
 
@@ -35,7 +36,8 @@ internal sealed class OvertakenMarks(IEnumerable<SourcePosition> stored, ISource
         lock (_gate) return _marks.Count > 0 && fragmentId <= _marks.GetValueOrDefault(GetKey(lane));
     }
 
-    /// <summary>Ignores lanes of other signals, and never lowers a mark.</summary>
+    /// <summary>Marks a lane's fragments up to this id as overtaken. Ignores lanes of other signals, and never lowers a
+    /// mark.</summary>
     public void Raise(LaneKey lane, long fragmentId)
     {
         if (FragmentKinds.Of(lane.Destination) != FragmentKind.RemoteWrite) return;
@@ -48,7 +50,7 @@ internal sealed class OvertakenMarks(IEnumerable<SourcePosition> stored, ISource
         }
     }
 
-    /// <summary>Removes the marks of all other lanes.</summary>
+    /// <summary>Removes the marks of all lanes except the given ones.</summary>
     public void Keep(IEnumerable<LaneKey> lanes)
     {
         lock (_gate)

@@ -18,8 +18,8 @@ internal static class ProgressRecord
 {
     private const byte Version = 1;
 
-    /// <summary>Responses that a record keeps. Further rejections share the response of one with the same cause.
-    /// </summary>
+    /// <summary>The most distinct responses in a record. Further rejections reuse a response with the same cause, if
+    /// there is one.</summary>
     private const int ResponsesMax = 16;
 
     private const int DetailLengthMax = 1024;
@@ -116,7 +116,8 @@ internal static class ProgressRecord
         var number = ReadNumber(reader, responses.Count);
         if (number < responses.Count) return responses[number];
 
-        // A writer makes a metric label of the reason, and a host can send any.
+        // A writer uses the reason as a metric label, and a host could send any text, so only known reasons are
+        // accepted.
         var reason = reader.ReadString();
         if (!DropReason.IsRejection(reason)) reason = DropReason.IngesterError;
         responses.Add(new Rejection(reason, reader.Read7BitEncodedInt(), reader.ReadString()));

@@ -26,8 +26,8 @@ internal sealed class ProgressStore
     private readonly Dictionary<LaneKey, Dictionary<FragmentName, FragmentProgress>> _lanes = [];
     private readonly HashSet<LaneKey> _changed = [];
     private readonly ChangeSignal _written = new();
-    private long _noted; // calls of Note
-    private long _writtenTo; // those of them that a commit has covered
+    private long _noted; // the number of calls of Note
+    private long _writtenTo; // how many of those calls a commit has covered
 
     public ProgressStore(ISpool spool, Committer committer, TimeProvider time)
     {
@@ -53,7 +53,8 @@ internal sealed class ProgressStore
         lock (_gate) return _lanes.GetValueOrDefault(lane)?.GetValueOrDefault(name);
     }
 
-    /// <summary>Takes effect at once, and is committed soon. Never waits.</summary>
+    /// <summary>Records the progress of fragments. It takes effect at once and is committed soon. Never
+    /// blocks.</summary>
     public void Note(LaneKey lane, IReadOnlyDictionary<Fragment, FragmentProgress> progress)
     {
         if (progress.Count == 0) return;
@@ -69,7 +70,7 @@ internal sealed class ProgressStore
         _ = RunAsync(WriteAsync, afterAcknowledgements: false);
     }
 
-    /// <summary>Returns when all that was noted is durable, or the disk has failed to make it so.</summary>
+    /// <summary>Waits until all noted progress is durable. It also returns if the commit fails or times out.</summary>
     public async ValueTask FlushAsync(CancellationToken cancel)
     {
         var noted = Volatile.Read(ref _noted);
@@ -130,7 +131,8 @@ internal sealed class ProgressStore
         }
     }
 
-    /// <summary>One commit covers all lanes that have changed, so a stop of many lanes takes few.</summary>
+    /// <summary>Writes the records of all changed lanes in one commit, so that stopping many lanes takes few
+    /// commits.</summary>
     private async ValueTask WriteAsync()
     {
         SpoolTransaction transaction;

@@ -2,13 +2,13 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What is counted of pushes: one set for lines, one for samples. Names and buckets are Alloy's where it has
-/// the metric.</summary>
+/// <summary>The metric families for the pushes of one signal. Names and buckets are the same as Alloy's, where Alloy
+/// has the metric.</summary>
 internal sealed record PushFamilies(
     MetricFamily SentBytes, MetricFamily SentEntries, MetricFamily DroppedBytes, MetricFamily DroppedEntries,
     MetricFamily Retries, MetricFamily Duration, MetricFamily Size, MetricFamily Propagation)
 {
-    /// <summary>What endpoints refuse, where that is counted apart from what is dropped on purpose.</summary>
+    /// <summary>Counts rejected entries, for signals that count them separately from intentional drops.</summary>
     public MetricFamily? FailedEntries { get; init; }
 
     /// <summary>Entries of pushes that were sent again.</summary>
@@ -17,13 +17,13 @@ internal sealed record PushFamilies(
     /// <summary>Timestamp of the newest entry that was accepted.</summary>
     public MetricFamily? NewestSent { get; init; }
 
-    /// <summary>Pushes that a lane may have under way at once.</summary>
+    /// <summary>The number of pushes that a lane may have in flight at once.</summary>
     public MetricFamily? Shards { get; init; }
 
     /// <summary>Bytes of metadata, which dashboards add to those of samples.</summary>
     public MetricFamily? MetadataBytes { get; init; }
 
-    /// <summary>The families have the names of the OpenTelemetry Collector's exporters.</summary>
+    /// <summary>Whether the families have the metric names of the OpenTelemetry Collector's exporters.</summary>
     public bool IsTelemetry { get; init; }
 
     private static readonly double[] Seconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
@@ -33,7 +33,8 @@ internal sealed record PushFamilies(
 
     private static readonly double[] Ages = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800, 7200];
 
-    // Only these histograms have a tenant, as in Alloy: times statuses and buckets, tenants make many series.
+    // As in Alloy, only the histograms for lines have a tenant label. Tenants times statuses times buckets make many
+    // series.
     public static PushFamilies OfLines(MetricRegistry metrics) => new(
         metrics.Counter("loki_write_sent_bytes_total", "Compressed bytes that endpoints accepted.",
             "component_id", "host", "tenant"),
@@ -94,8 +95,8 @@ internal sealed record PushFamilies(
         "prometheus_remote_storage_samples_pending",
         "Samples in the backlog, including those in flight.", "component_id", "url", "tenant");
 
-    /// <param name="records">As Alloy's names of metrics call what is sent: <c>log_records</c>, <c>metric_points</c>,
-    /// <c>spans</c>.</param>
+    /// <param name="records">The word for the records in Alloy's metric names: <c>log_records</c>, <c>metric_points</c>
+    /// or <c>spans</c>.</param>
     public static PushFamilies OfTelemetry(MetricRegistry metrics, string records) => new(
         metrics.Counter("weir_otlp_sent_bytes_total", "Bytes of requests that endpoints accepted, as stored.",
             "component_id", "host", "tenant"),

@@ -1,12 +1,13 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Orders the pushes of one endpoint and tenant while its rate is scarce: shared lanes first, then the side
+/// <summary>Orders the pushes of one endpoint and tenant while they are rate limited: shared lanes first, then the side
 /// lanes in turn. Thread-safe.</summary>
 /// <remarks>A lane whose push was held back or not accepted has a claim, and side lanes wait for claims. A claim
 /// expires, so a lane that keeps failing does not stop the others.</remarks>
 internal sealed class PushPriority(TimeProvider time)
 {
-    // It covers the first retries after a 429, and is about as long as Loki's default burst takes to refill.
+    // How long a claim lasts. It covers the first retries after a 429, and is about as long as Loki's default burst
+    // takes to refill.
     private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(1.5);
 
     // Under constant claims of shared lanes, the side lanes still get one push in this time.
@@ -14,7 +15,7 @@ internal sealed class PushPriority(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly List<Claim> _claims = []; // the oldest first
-    private long? _yieldingSince; // to shared lanes
+    private long? _yieldingSince; // since when side lanes have yielded to shared lanes
 
     /// <summary>Adds a claim, or extends one without losing its place.</summary>
     /// <param name="wait">The time until the lane asks again, if it is known.</param>
@@ -30,7 +31,7 @@ internal sealed class PushPriority(TimeProvider time)
         }
     }
 
-    /// <summary>A push of the lane has begun, or was accepted.</summary>
+    /// <summary>Removes a lane's claim, once its push has begun or was accepted.</summary>
     public void RemoveClaim(LaneGate lane)
     {
         lock (_gate)

@@ -2,10 +2,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Says what endpoints refuse for good: at once, and as long as more comes once a minute with the
+/// <summary>Logs permanent rejections: the first one at once, and further ones once a minute with their
 /// count.</summary>
-/// <remarks>A line for each endpoint and reason, whatever the number of tenants, pushes and entries. Any
-/// thread.</remarks>
+/// <remarks>It writes one line for each endpoint and reason, whatever the number of tenants, pushes and entries.
+/// Thread-safe.</remarks>
 internal sealed class RefusalLog(LaneEvents events, TimeProvider time) : IDisposable
 {
     public static readonly TimeSpan Every = TimeSpan.FromMinutes(1);
@@ -33,15 +33,15 @@ internal sealed class RefusalLog(LaneEvents events, TimeProvider time) : IDispos
         events.EntriesRefused(lane, reason, status, detail, entries);
     }
 
-    /// <summary>Says what is left to say.</summary>
+    /// <summary>Logs the remaining counts, and stops the timers.</summary>
     public void Dispose()
     {
         (string Destination, string Endpoint, string Reason)[] kinds;
         lock (_gate) kinds = [.. _tallies.Keys];
         foreach (var kind in kinds)
         {
-            Look(kind); // says it
-            Look(kind); // nothing came since: ends the timer
+            Look(kind); // logs the remaining count
+            Look(kind); // finds no new rejections, and stops the timer
         }
     }
 
@@ -65,7 +65,8 @@ internal sealed class RefusalLog(LaneEvents events, TimeProvider time) : IDispos
         events.EntriesRefused(tally.Lane, kind.Reason, tally.Status, tally.Detail, entries);
     }
 
-    /// <summary>What came since it was said last, and the last of it.</summary>
+    /// <summary>The number of entries rejected since the last log line, and the details of the latest
+    /// rejection.</summary>
     private sealed class Tally
     {
         public ITimer? Timer { get; set; }

@@ -6,7 +6,7 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Classifies the responses with which endpoints reject entries.</summary>
 internal static partial class Rejections
 {
-    // The words of Loki, Prometheus and Mimir.
+    // Phrases from the error responses of Loki, Prometheus and Mimir.
     private static readonly (string Words, FaultKind Kind)[] Responses =
     [
         ("active stream limit", RejectionFaults.StreamLimit),
@@ -36,7 +36,8 @@ internal static partial class Rejections
         _ => Classify(response),
     };
 
-    /// <summary>Ignores the label values that the response quotes, because they can contain any words.</summary>
+    /// <summary>Classifies a response by its text. Quoted label values are ignored, because they can contain any
+    /// words.</summary>
     public static FaultKind Classify(string response) => Find(response).Kind ?? RejectionFaults.Other;
 
     /// <returns>The fixed words by which a response is classified, if it has any.</returns>

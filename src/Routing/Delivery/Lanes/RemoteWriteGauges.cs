@@ -28,8 +28,8 @@ internal sealed class RemoteWriteGauges(MetricRegistry metrics)
             ? new SeriesKey(component, url, tenant)
             : new SeriesKey(lane.Lane.Destination, lane.Lane.ShownEndpoint, lane.Lane.Tenant);
 
-    /// <summary>The endpoint or tenant that is furthest behind decides. An idle one has an old timestamp too, but no
-    /// delay.</summary>
+    /// <summary>Returns the newest sent timestamp of the backlogged endpoint or tenant that is furthest behind. Idle
+    /// ones are ignored, because their old timestamp is not a delay.</summary>
     private static double FindProgress(IEnumerable<LaneStatus> lanes)
     {
         var senders = lanes.GroupBy(lane => (lane.Lane.Endpoint, lane.Lane.Tenant)).ToList();

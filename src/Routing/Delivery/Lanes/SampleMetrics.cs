@@ -2,7 +2,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What is counted of samples before the spool. The names are those that Alloy's dashboards ask for.</summary>
+/// <summary>The metrics for samples before they reach the spool. Their names are those that Alloy's dashboards
+/// query.</summary>
 internal sealed class SampleMetrics(MetricRegistry metrics, string component)
 {
     public Metric Came { get; } = metrics.Counter(
@@ -13,7 +14,7 @@ internal sealed class SampleMetrics(MetricRegistry metrics, string component)
         "Recently active series, counted separately for each endpoint that has its own rules.",
         "component_id").With(component);
 
-    /// <summary>Seconds since the Unix epoch.</summary>
+    /// <summary>The timestamp of the newest sample, in seconds since the Unix epoch.</summary>
     public Metric Newest { get; } = metrics.Gauge(
         "prometheus_remote_storage_highest_timestamp_in_seconds", "Timestamp of the newest sample received.",
         "component_id").With(component);

@@ -6,13 +6,14 @@ internal static class SetAsideLimits
 {
     public const int StreamsMax = 100;
 
-    /// <summary>Compressed, with <see cref="FragmentOverheadBytes"/> for each fragment.</summary>
+    /// <summary>The most compressed bytes, counting <see cref="FragmentOverheadBytes"/> for each fragment.</summary>
     public const long BytesMax = 64L << 20;
 
     /// <summary>The header and index rows of a fragment, which outweigh a body with a single sample.</summary>
     public const int FragmentOverheadBytes = 256;
 
-    /// <summary>Compressed. A witness has to fit in the answer to a heartbeat.</summary>
+    /// <summary>The most compressed bytes of a witness entry, which has to fit in the response to a
+    /// heartbeat.</summary>
     public const int WitnessBytesMax = 32 * 1024;
 
     public static readonly TimeSpan RetryEvery = TimeSpan.FromMinutes(1);

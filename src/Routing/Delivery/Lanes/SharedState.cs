@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What the lanes of one endpoint and tenant learn together, with one object of each type. Thread-safe.
-/// </summary>
+/// <summary>Holds the state that the lanes of one endpoint and tenant share, with one object of each type.
+/// Thread-safe.</summary>
 internal sealed class SharedState(Func<int> countWriters)
 {
     private readonly Lock _gate = new();

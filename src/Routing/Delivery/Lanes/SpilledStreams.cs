@@ -2,14 +2,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Remembers the stream elements of the fragments that a lane will read back from the spool. Their writer
-/// would decode them to learn those, which adds a quarter to the cost of a line. Not thread-safe.</summary>
+/// <summary>Remembers the stream elements of the fragments that a lane will read back from the spool. Otherwise the
+/// lane writer would have to decode those fragments, which adds a quarter to the cost of a line. Not
+/// thread-safe.</summary>
 internal sealed class SpilledStreams
 {
-    /// <summary>Elements that it holds, 64 KiB. Further fragments are decoded.</summary>
+    /// <summary>The most elements that are remembered, which is 64 KiB. Further fragments are decoded.</summary>
     private const int ElementsMax = 8192;
 
-    /// <summary>The memory of a fragment's own record and of a section, in elements.</summary>
+    /// <summary>The memory for a fragment's record and for a section, as a number of elements.</summary>
     private const int FragmentCost = 8, SectionCost = 5;
 
     /// <summary>Smaller fragments come from a slow source, so decoding them costs little in total.</summary>
@@ -28,7 +29,8 @@ internal sealed class SpilledStreams
         _held += spilled.Cost;
     }
 
-    /// <summary>Gives a fragment that was read back its elements, and forgets the fragments up to it.</summary>
+    /// <summary>Restores the elements of a fragment that was read back, and forgets it and all earlier
+    /// fragments.</summary>
     public void Recall(Fragment fragment)
     {
         while (_fragments.TryPeek(out var spilled) && spilled.Id <= fragment.Id)

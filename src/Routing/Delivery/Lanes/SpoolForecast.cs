@@ -1,6 +1,6 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Estimates when the spool will be full, from its recent growth. Any thread.</summary>
+/// <summary>Estimates when the spool will be full, from its recent growth. Thread-safe.</summary>
 internal sealed class SpoolForecast(TimeProvider time)
 {
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
@@ -10,8 +10,8 @@ internal sealed class SpoolForecast(TimeProvider time)
 
     private readonly List<(long At, long Used)> _samples = [];
 
-    /// <summary>Takes a sample.</summary>
-    /// <param name="hasBacklog">A lane is stalled. Without one, the growth says nothing.</param>
+    /// <summary>Records the current usage, and estimates the time until the spool is full.</summary>
+    /// <param name="hasBacklog">Whether a lane is stalled. If none is, growth predicts nothing.</param>
     /// <returns>Null when the spool does not grow, or is full.</returns>
     public TimeSpan? Estimate(SpoolRoom room, bool hasBacklog)
     {

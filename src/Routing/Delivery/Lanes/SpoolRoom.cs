@@ -6,13 +6,14 @@ namespace Weir.Routing.Delivery.Lanes;
 /// flowing.</summary>
 internal readonly record struct SpoolRoom(SpoolUsage Usage)
 {
-    // Four of the largest segment files: the newest one is not reclaimed, and commits are under way.
+    // Four of the largest segment files, because the newest file is not reclaimed and commits are in progress.
     private const long SmallReserveMax = 64L << 20;
 
-    /// <summary>A tenth of a large budget, a quarter of a small one.</summary>
+    /// <summary>The reserve in bytes: a tenth of a large budget, or a quarter of a small one.</summary>
     public long Reserve => Math.Max(Usage.BytesMax / 10, Math.Min(Usage.BytesMax / 4, SmallReserveMax));
 
-    /// <summary>Dropping begins this far below the reserve, and only empty lanes are fed this far inside it.</summary>
+    /// <summary>A quarter of the reserve. Dropping begins this many bytes before the reserve, and once this much of the
+    /// reserve is used, only empty lanes get new data.</summary>
     public long Margin => Reserve / 4;
 
     public long Used => Usage.Bytes - Usage.FreedBytes;

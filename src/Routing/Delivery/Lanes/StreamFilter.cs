@@ -5,7 +5,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Applies a stream selector to the names of streams, as pushes have them. Thread-safe.</summary>
+/// <summary>Matches a stream selector against the label text of streams, in the form that pushes use.
+/// Thread-safe.</summary>
 internal sealed class StreamFilter
 {
     private readonly LogFilter _filter;
@@ -18,7 +19,7 @@ internal sealed class StreamFilter
         _filter = LogFilter.Parse(selector);
         Selector = selector;
 
-        // As in Loki. Here, {} would discard a whole backlog.
+        // Loki has the same rule. Here it keeps {} from discarding a whole backlog.
         if (_filter.Selects(_sets.Empty))
             throw new LogQlException(selector, 0, "at least one matcher must require a value that is not empty");
     }

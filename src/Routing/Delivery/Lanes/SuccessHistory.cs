@@ -2,31 +2,33 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Remembers across restarts how each endpoint reports success, and knows the lanes whose last success was in
-/// question. Lanes are ids, as in <see cref="LanePauses"/>. Thread-safe.</summary>
+/// <summary>Remembers across restarts what each endpoint's success response looks like, and tracks the lanes whose last
+/// success was suspicious. Lanes are identified by their <see cref="LanePauses"/> id. Thread-safe.</summary>
 /// <seealso href="docs/formats/successes.md"/>
 internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider time)
 {
     private const int LanesMax = 100_000;
 
-    /// <summary>The least waits before the tests that follow an inconclusive one.</summary>
+    /// <summary>The minimum waits before the retests after an inconclusive test.</summary>
     private static readonly TimeSpan[] RetestAfter =
         [TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(10)];
 
-    /// <summary>A URL that accepts anything may get its receiver later.</summary>
+    /// <summary>The wait before retesting a URL that accepts invalid requests, because a real receiver may be deployed
+    /// there later.</summary>
     private static readonly TimeSpan RetestSucceededAfter = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
     private readonly SuccessRows _rows = new(positions, time);
     private readonly Dictionary<string, Suspect> _suspects = []; // the lanes that keep their data
-    private readonly Dictionary<string, KnownUrl> _acceptable = []; // the other lanes that an operator can accept
+    // other lanes by whose id an operator can vouch for a URL
+    private readonly Dictionary<string, KnownUrl> _acceptable = [];
     private readonly Dictionary<string, Retest> _retests = []; // by URL
 
-    /// <summary>A test has changed whether delivery to a URL is unverified. Not under the lock.</summary>
+    /// <summary>Raised, outside the lock, when a test has changed whether delivery to a URL is unverified.</summary>
     public event Action? Tested;
 
     /// <inheritdoc cref="SuccessRows.ShareWith"/>
-    /// <param name="share">Called under the lock.</param>
+    /// <param name="share">Receives the current rows and every later change. It is called under the lock.</param>
     public void ShareWith(Action<SuccessRow> share)
     {
         lock (_gate) _rows.ShareWith(share);
@@ -38,8 +40,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         lock (_gate) _rows.Merge(row);
     }
 
-    /// <summary>A destination's configuration comes into force.</summary>
-    /// <param name="earlier">Those of its URLs that an earlier configuration has had.</param>
+    /// <summary>Registers the URLs of a destination when its configuration is applied.</summary>
+    /// <param name="earlier">The destination's URLs that an earlier configuration also had.</param>
     public void Configure(string destination, IReadOnlyList<KnownUrl> urls, IEnumerable<KnownUrl> earlier)
     {
         if (urls.Count == 0) return;
@@ -62,8 +64,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         lock (_gate) return _rows.Read(url);
     }
 
-    /// <summary>Records a lane's answer to a push.</summary>
-    /// <param name="shape">Null for any answer but a success.</param>
+    /// <summary>Records the response to a lane's push, and classifies it.</summary>
+    /// <param name="shape">The shape of a success response; null for any other response.</param>
     public SuccessKind Note(KnownUrl url, string lane, SuccessShape? shape)
     {
         lock (_gate)
@@ -87,8 +89,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
     }
 
     /// <summary>Records the test of a first success.</summary>
-    /// <param name="shape">Of the push; null if there was none.</param>
-    /// <param name="result"><see cref="UrlTest.None"/> if the answer shows nothing.</param>
+    /// <param name="shape">The shape of the push's response; null if there was no push.</param>
+    /// <param name="result">The test's result; <see cref="UrlTest.None"/> if it was inconclusive.</param>
     public void NoteTest(KnownUrl url, SuccessShape? shape, UrlTest result)
     {
         lock (_gate)
@@ -110,8 +112,9 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         if (result == UrlTest.Succeeded) Tested?.Invoke();
     }
 
-    /// <summary>Records a conclusive test of the doctor. It never holds a lane.</summary>
-    /// <returns>False if that changes nothing.</returns>
+    /// <summary>Records the result of a conclusive test by <c>weir doctor</c>. The flag never holds back a
+    /// lane.</summary>
+    /// <returns>False if the flag already had this value.</returns>
     public bool TrySetFlagged(KnownUrl url, bool isFlagged)
     {
         lock (_gate)
@@ -120,12 +123,13 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         return true;
     }
 
-    /// <summary>The lane keeps its data, because the URL gives this answer.</summary>
+    /// <summary>Records that a lane keeps its data, because the URL returns this suspicious response.</summary>
     public void AddSuspect(KnownUrl url, string lane, SuccessShape shape)
     {
         lock (_gate)
         {
-            // Discarded lanes leave their entries behind. The others add theirs again with their next attempt.
+            // Discarded lanes leave stale entries, so clear all at the limit. Active lanes add theirs again with their
+            // next attempt.
             if (_suspects.Count >= LanesMax) _suspects.Clear();
             _suspects[lane] = new Suspect(url, shape);
         }
@@ -141,21 +145,22 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         }
     }
 
-    /// <summary>The lane's last answer from this URL was unusual.</summary>
+    /// <summary>Whether the lane's last response from this URL was suspicious.</summary>
     public bool IsSuspect(KnownUrl url, string lane)
     {
         lock (_gate) return _suspects.GetValueOrDefault(lane)?.Url.Key == url.Key;
     }
 
-    /// <summary>A lane waits because the URL gives this answer.</summary>
+    /// <summary>Whether a lane is waiting because the URL returns this response.</summary>
     public bool IsBlocking(KnownUrl url, SuccessShape shape)
     {
         lock (_gate) return _suspects.ContainsValue(new Suspect(url, shape));
     }
 
-    /// <summary>From now on, the answer that the lane has got is a success.</summary>
-    /// <param name="proof">An operator's word, or rejected tests.</param>
-    /// <returns>The lanes that this concerns; none if this lane's answer was not in question.</returns>
+    /// <summary>Accepts the suspicious response that a lane got as a success from now on.</summary>
+    /// <param name="proof">The reason: an operator has vouched for the URL, or it has rejected the invalid test
+    /// requests.</param>
+    /// <returns>The affected lanes; empty if this lane's response was not suspicious.</returns>
     public List<string> Accept(string lane, UrlTest proof = UrlTest.Accepted)
     {
         lock (_gate)
@@ -194,7 +199,7 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
 
     private void Adopt(KnownUrl url, SuccessShape shape)
     {
-        // Any site can say "OK", so such a history could not tell two servers apart.
+        // Any website can return "OK", so recording such a response could not distinguish two servers.
         if (shape.Body != SuccessBody.Other) _rows.SetRecord(url, new SuccessRecord(shape.ToStored()));
     }
 

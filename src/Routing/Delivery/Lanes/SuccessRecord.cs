@@ -6,11 +6,11 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>How one URL reports success. Immutable.</summary>
 /// <remarks>A gateway can route the tenants of one URL to different receivers. So the usual answer cancels a learned
 /// one for all lanes except the others that have learned it themselves.</remarks>
-/// <param name="Usual">Its first success that was empty or a response of the wire.</param>
+/// <param name="Usual">The URL's first success response that was empty or a valid message of the protocol.</param>
 /// <seealso href="docs/formats/successes.md"/>
 internal sealed record SuccessRecord(SuccessShape Usual)
 {
-    /// <summary>Learned shapes that are kept. The oldest is forgotten first.</summary>
+    /// <summary>The most learned shapes that are kept. The oldest is forgotten first.</summary>
     private const int LearnedMax = 1000;
 
     private const string Version = "1";
@@ -27,8 +27,8 @@ internal sealed record SuccessRecord(SuccessShape Usual)
         return this with { Learned = [.. Learned.Except(added).Concat(added).TakeLast(LearnedMax)] };
     }
 
-    /// <summary>A lane has got the usual answer.</summary>
-    /// <returns>The same object if that changes nothing.</returns>
+    /// <summary>Forgets the shapes learned for a lane, after it got the usual response.</summary>
+    /// <returns>This instance if nothing changes.</returns>
     public SuccessRecord CancelLearned(string lane)
     {
         if (!Array.Exists(Learned, learned => learned.IsFor(lane))) return this;

@@ -3,10 +3,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <param name="ChangedAtMs">Of two rows with one key, the later one counts.</param>
+/// <param name="ChangedAtMs">Unix milliseconds. Of two rows with the same key, the later one wins.</param>
 internal sealed record SuccessRow(string Key, string Text, long ChangedAtMs)
 {
-    /// <summary>Null in rows of other kinds.</summary>
+    /// <summary>The parsed text; null for rows that hold something else.</summary>
     public SuccessRecord? Record { get; } = SuccessRecord.Read(Text);
 }
 
@@ -15,8 +15,8 @@ internal sealed record SuccessRow(string Key, string Text, long ChangedAtMs)
 /// <seealso href="docs/formats/successes.md"/>
 internal sealed class SuccessRows
 {
-    /// <summary>A URL has up to five. One that is forgotten while in use is recorded again with its next success.
-    /// </summary>
+    /// <summary>The most rows. A URL has up to five. A URL that is evicted while in use is recorded again with its next
+    /// success.</summary>
     private const int RowsMax = 4000;
 
     private const string Component = "endpoint successes";
@@ -47,7 +47,7 @@ internal sealed class SuccessRows
         var test = UrlTest.None;
         if (text.StartsWith(Version, StringComparison.Ordinal)) _ = Enum.TryParse(text[Version.Length..], out test);
 
-        // Any site can say "OK", so such an answer could not tell two servers apart.
+        // Any website can return "OK", so such a response could not distinguish two servers.
         if (former?.Body == SuccessBody.Other) former = null;
         return new UrlFacts(
             _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey($"{url.Key}/upgraded"))
@@ -56,7 +56,7 @@ internal sealed class SuccessRows
         };
     }
 
-    /// <returns>False if that changes nothing.</returns>
+    /// <returns>False if the flag already had this value.</returns>
     public bool TrySetFlagged(KnownUrl url, bool isFlagged)
     {
         if (Read(url).IsFlagged == isFlagged) return false;
@@ -89,7 +89,7 @@ internal sealed class SuccessRows
         foreach (var row in _rows.Values.ToList()) Share(row);
     }
 
-    /// <summary>Takes a row that the writers have agreed on.</summary>
+    /// <summary>Applies a row that the writers have agreed on, unless this node's row is newer.</summary>
     public void Merge(SuccessRow row)
     {
         var own = _rows.GetValueOrDefault(row.Key);

@@ -2,18 +2,19 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What a request that no receiver can decode has shown about a URL. The names are stored.</summary>
+/// <summary>The result of testing a URL with an invalid request, which every real receiver rejects. The spool stores
+/// the names.</summary>
 internal enum UrlTest : byte
 {
     None,
 
-    /// <summary>The test was rejected, so a receiver answers.</summary>
+    /// <summary>The invalid request was rejected, so a real receiver answers at this URL.</summary>
     Rejected,
 
-    /// <summary>The test succeeded. Delivery goes on, without proof.</summary>
+    /// <summary>The invalid request succeeded. Delivery continues, but is unverified.</summary>
     Succeeded,
 
-    /// <summary>The test succeeded, and the lanes keep their data.</summary>
+    /// <summary>The invalid request succeeded, and the lanes keep their data.</summary>
     Held,
 
     /// <summary>No test got a conclusive answer.</summary>
@@ -23,31 +24,32 @@ internal enum UrlTest : byte
     Accepted,
 }
 
-/// <summary>What a 2xx is worth.</summary>
+/// <summary>How far a 2xx response can be trusted to come from a real receiver.</summary>
 internal enum SuccessKind : byte
 {
     Trusted,
 
-    /// <summary>It is tested when a test is due, but the data is delivered whatever the result.</summary>
+    /// <summary>The URL is tested when a test is due, but the data counts as delivered whatever the result.</summary>
     Doubtful,
 
-    /// <summary>It is tested, and the data is kept if the test succeeds.</summary>
+    /// <summary>The URL is tested, and the data is kept if the invalid test request succeeds.</summary>
     Suspicious,
 
-    /// <summary>The data is kept unless a test is rejected.</summary>
+    /// <summary>The data is kept unless the URL rejects an invalid test request.</summary>
     Unproven,
 
-    /// <summary>The same URL has answered differently before. Only several tests and a resent push prove it.</summary>
+    /// <summary>The same URL has responded differently before. Only several tests and a resent push can prove the
+    /// success.</summary>
     Unusual,
 }
 
-/// <summary>What is stored about a URL.</summary>
-/// <param name="Former">How its endpoint has reported success at any URL.</param>
+/// <summary>The stored history of a URL.</summary>
+/// <param name="Former">The success response that the URL's endpoint has had, at this or an earlier URL.</param>
 /// <param name="IsUpgraded">A release without these tests has run with this URL.</param>
 internal readonly record struct UrlFacts(SuccessRecord? Record, SuccessShape? Former, UrlTest Test, bool IsUpgraded)
 {
-    /// <summary>The doctor's test has succeeded. A 204 does not refute that, so it lasts until a test is rejected.
-    /// </summary>
+    /// <summary>Whether the URL has accepted the invalid request of <c>weir doctor</c>. A 204 does not refute that, so
+    /// the flag stays until a test is rejected.</summary>
     public bool IsFlagged { get; init; }
 
     public bool IsUnverified => Test == UrlTest.Succeeded || (IsFlagged && Test != UrlTest.Held);

@@ -3,17 +3,17 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>How much a runner takes for one push or offer. It always gets one fragment.</summary>
+/// <summary>Limits how much a runner takes for one push or offer. It always gets at least one fragment.</summary>
 internal readonly record struct TakeLimit(int LineBytes)
 {
-    /// <summary>Each late stream costs one request in every push, so a catch-up takes this many batches at once.
-    /// </summary>
+    /// <summary>The number of batches that a catch-up takes at once, because each late stream costs one request in
+    /// every push.</summary>
     public const int CatchUpBatches = 16;
 
-    /// <summary>Uncompressed.</summary>
+    /// <summary>The most uncompressed bytes that a catch-up takes at once.</summary>
     public const int CatchUpBytesMax = 16 * 1024 * 1024;
 
-    /// <summary>Fragments with an entry of this age are late; null if none is.</summary>
+    /// <summary>Fragments with an entry older than this count as late. If it is null, no fragment does.</summary>
     public TimeSpan? LateAfter { get; init; }
 
     /// <summary>Uncompressed bytes up to which further late fragments are taken.</summary>

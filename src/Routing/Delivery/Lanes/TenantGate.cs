@@ -2,19 +2,19 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>One endpoint and tenant on this node: a bucket of bytes that fills at its share of the rate. It also
-/// holds the pushes of a tenant that the endpoint has no entry for.</summary>
+/// <summary>The rate limiter for one endpoint and tenant on this node: a token bucket of bytes, which fills at this
+/// node's share of the rate. It also holds back the pushes of a tenant that the endpoint has no entry for.</summary>
 internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IPushGate
 {
-    // Who serves a tenant changes with presence, every two seconds: asking at each push would find nothing new.
+    // How often the writers that share the limit are counted. Their presence is updated only every two seconds.
     private static readonly TimeSpan CountEvery = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan InFlightAskAgainAfter = TimeSpan.FromMilliseconds(20);
 
-    // Shorter waits are nothing to show: every rate limit has them.
+    // Shorter waits are not reported, because every rate limit causes them.
     private static readonly TimeSpan ShownAfter = TimeSpan.FromSeconds(1);
 
-    // What is due changes with the number of writers: nobody waits for longer without looking again.
+    // The longest wait before a lane asks again, because its share changes with the number of writers.
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
     // Only a fallback: a held lane is woken when its tenant is added.
@@ -30,7 +30,7 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     private long? _countedAt;
     private long? _acceptedAt;
 
-    /// <summary>The tenant that the endpoint is told.</summary>
+    /// <summary>The tenant id that is sent to the endpoint.</summary>
     public string PushedAs { get; set; } = "";
 
     public string LaneId { get; set; } = "";
@@ -39,7 +39,7 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
 
     public bool HasLimits => Volatile.Read(ref _limits) is not null;
 
-    /// <summary>Has the configured limits and the tenant entries.</summary>
+    /// <summary>The endpoint's settings, which have the configured limits and the tenant entries.</summary>
     public EndpointSettings? Endpoint { get; set; }
 
     /// <summary>Limits set by an operator. They override the configuration.</summary>
@@ -106,8 +106,8 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
         _sharers = Math.Max(countServing(), 1);
     }
 
-    /// <summary>Takes the bytes out of the bucket, or tells when they are in it. A push above the burst is let through
-    /// when the bucket is full, and paid for afterwards.</summary>
+    /// <summary>Takes the bytes from the bucket, or returns the wait until it has enough. A push larger than the burst
+    /// is admitted when the bucket is full, and leaves a debt.</summary>
     private PushTurn Due(int lineBytes, bool isSide)
     {
         var rate = (double)_limits!.RateBytes / _sharers;

@@ -4,15 +4,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>What a tenant may send to an endpoint, over all nodes together.</summary>
-/// <param name="RateBytes">Bytes of lines a second; 0: no limit.</param>
+/// <summary>The limits on a tenant's pushes to an endpoint, across all nodes.</summary>
+/// <param name="RateBytes">Bytes of lines per second; 0 for no limit.</param>
 /// <param name="BurstBytes">Bytes that may be sent at once after a pause.</param>
-/// <param name="InFlightBytes">Bytes of pushes without an answer; 0: no limit. One push is always let through.</param>
+/// <param name="InFlightBytes">Bytes of lines in unanswered pushes; 0 for no limit. One push is always
+/// admitted.</param>
 public sealed record TenantLimits(long RateBytes, long BurstBytes, long InFlightBytes);
 
-/// <summary>Holds lanes to the limits of their tenants. One a process; any thread.</summary>
-/// <param name="countServing">Live writers that have work for a destination, endpoint and tenant now: each takes its
-/// share of a limit. At least 1 counts.</param>
+/// <summary>Holds the gates that enforce the tenant limits on lanes. Thread-safe.</summary>
+/// <param name="countServing">Counts the live writers that have work for a destination, endpoint and tenant. They share
+/// a limit equally. A result below 1 counts as 1.</param>
 public sealed class TenantGates
 {
     private readonly Lock _gate = new();
@@ -28,13 +29,13 @@ public sealed class TenantGates
         Lanes = new TenantLanes(Forget);
     }
 
-    /// <summary>Of a node by itself, which has every limit alone.</summary>
+    /// <summary>Creates the gates of a standalone node, which shares its limits with no other writer.</summary>
     public TenantGates(TimeProvider time)
         : this(time, (_, _, _) => 1)
     {
     }
 
-    /// <summary>The lanes that have their gates here: a tenant's go with its last one.</summary>
+    /// <summary>The lanes that use these gates. A tenant's gates are removed with its last lane.</summary>
     internal TenantLanes Lanes { get; }
 
     /// <summary>The gate of a lane; lanes of one endpoint and tenant share their limits.</summary>
@@ -51,8 +52,9 @@ public sealed class TenantGates
         return new LaneGate(gate, isSide: lane.Side > 0);
     }
 
-    /// <summary>An operator's limit of a tenant, at each endpoint. It goes before those of the configuration.</summary>
-    /// <param name="limits">Null: the configuration's count again.</param>
+    /// <summary>Sets an operator's limit for a tenant, which applies at each endpoint and overrides the configured
+    /// limits.</summary>
+    /// <param name="limits">Null restores the configured limits.</param>
     internal void Decide(string tenant, TenantLimits? limits)
     {
         lock (_gate)

@@ -5,18 +5,18 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>The clients and limits of one tenant at one endpoint.</summary>
-/// <param name="Push">Null: the tenant uses the endpoint's client.</param>
-/// <param name="Query">Null: the tenant uses the endpoint's client.</param>
+/// <param name="Push">The tenant's push client; null if it uses the endpoint's.</param>
+/// <param name="Query">The tenant's query client; null if it uses the endpoint's.</param>
 /// <param name="Lookup">Remembers whether this tenant's queries are denied; null if the endpoint has no
 /// lookups.</param>
-/// <param name="Limits">Null: the endpoint's limits apply.</param>
+/// <param name="Limits">The tenant's limits; null if the endpoint's limits apply.</param>
 /// <param name="Credentials">Where the credentials are configured. Never their value.</param>
 internal sealed record TenantEntry(
     LazyClient<IPushClient>? Push, LazyClient<ILogQuery>? Query, EndpointLookup? Lookup, TenantLimits? Limits,
     string Credentials);
 
 /// <summary>The tenant entries of an endpoint at one moment.</summary>
-/// <param name="Entries">By the id that the endpoint is sent.</param>
+/// <param name="Entries">The entries by the tenant id that is sent to the endpoint.</param>
 /// <param name="FileProblem">Why <c>tenants_file</c> has never been loaded; "" if it has, or there is none.</param>
 internal sealed record TenantList(
     IReadOnlyDictionary<string, TenantEntry> Entries, TenantRule Others, string FileProblem)
@@ -28,7 +28,7 @@ internal sealed record TenantList(
     public TenantRule GetRule(string tenant) =>
         Entries.ContainsKey(tenant) ? TenantRule.Send : Held.ContainsKey(tenant) ? TenantRule.Hold : Others;
 
-    /// <param name="tenant">Its rule is not <see cref="TenantRule.Send"/>.</param>
+    /// <param name="tenant">A tenant whose rule is not <see cref="TenantRule.Send"/>.</param>
     public Fault GetHold(string tenant)
     {
         var error = FileProblem.Length > 0 ? FileProblem : Held.GetValueOrDefault(tenant);

@@ -1,5 +1,5 @@
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>Lines that count as delivered, although Loki's answer could have hidden their rejection.</summary>
-/// <param name="Account">That of their fragment.</param>
+/// <param name="Account">The ledger account of the lines' fragment.</param>
 internal sealed record UnverifiedLines(long Account, int Lines);

@@ -6,14 +6,15 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Bounds the fragment bodies that all lanes together keep in memory for their writers.</summary>
 internal sealed class Window(long bytesMax = Window.BytesMax)
 {
-    /// <summary>8 MiB: at 50 MB/s of compressed bodies a sixth of a second, longer than a group commit.</summary>
+    /// <summary>8 MiB. At 50 MB/s of compressed bodies, that is a sixth of a second, which is longer than a group
+    /// commit.</summary>
     public const long BytesMax = 8 * 1024 * 1024;
 
     private const int LargeReadsMax = 2;
 
     private long _bytes;
 
-    /// <summary>Lanes that hold more of their backlog in memory than one push takes.</summary>
+    /// <summary>Limits the number of lanes that hold more of their backlog in memory than one push needs.</summary>
     public ByteGate LargeReads { get; } = new(bytesMax: 0, LargeReadsMax);
 
     public long Bytes => Volatile.Read(ref _bytes);

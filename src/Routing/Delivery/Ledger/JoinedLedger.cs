@@ -2,24 +2,25 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Ledger;
 
-/// <summary>The ledgers of a cluster's nodes, as they answered within some moments.</summary>
-/// <param name="Agents">What nodes have read, and what became of it there.</param>
-/// <param name="Writers">What became of what they handed to the broker.</param>
-/// <param name="Nodes">Those that answered.</param>
+/// <summary>The ledgers of a RabbitMQ fleet's nodes, collected at about the same time.</summary>
+/// <param name="Agents">The balances of the lines that the nodes have read, with their outcomes on those nodes.</param>
+/// <param name="Writers">The writers' outcomes for the lines that were handed to the broker.</param>
+/// <param name="Nodes">The ids of the nodes that responded.</param>
 public sealed record NodeLedgers(
     IReadOnlyList<LedgerBalance> Agents, IReadOnlyList<LedgerBalance> Writers, IReadOnlySet<string> Nodes)
 {
-    /// <summary>Writers that did not answer: nobody else knows what they have delivered.</summary>
+    /// <summary>The writers that did not respond. No other node knows what they have delivered.</summary>
     public IReadOnlyList<string> SilentWriters { get; init; } = [];
 }
 
-/// <summary>Joins what agents handed to the broker with what writers did with it.</summary>
-/// <remarks>The two are read one after the other while lines flow. So two readings tell: what the first had handed over
-/// and the second does not know of, though the broker holds nothing, is lost; what the first had delivered and the
-/// second had not handed over is doubled.</remarks>
+/// <summary>Joins the agents' counts of lines handed to the broker with the writers' outcomes for those
+/// lines.</summary>
+/// <remarks>Agents and writers are read at different moments while lines flow, so two readings are compared. Lines are
+/// lost if the first reading had handed them over, the second has no outcome for them, and the broker is empty. Lines
+/// are duplicated if the first reading had delivered more than the second had handed over.</remarks>
 public static class JoinedLedger
 {
-    /// <summary>Whether all that was handed over has its end: then one reading is enough.</summary>
+    /// <summary>Whether all lines that were handed over have an outcome, in which case one reading is enough.</summary>
     public static bool IsSettled(NodeLedgers ledgers) =>
         Pair(ledgers, ledgers).All(pair => pair.Handed.HandedOver.Lines == EndedOf(pair.Done).Lines);
 
@@ -35,7 +36,7 @@ public static class JoinedLedger
             {
                 var (handed, done) = (pair.Handed, pair.Done);
                 var whole = handed + done;
-                // Of a node that does not answer nobody knows what it has handed over.
+                // If a node did not respond, it is unknown how many lines it has handed over.
                 if (!second.Nodes.Contains(pair.Key.Node ?? "")) return whole with { HandedOver = default };
                 var isKnown = second.SilentWriters.Count == 0 && isEmpty(pair.Key.Destination ?? "");
                 var lost = isKnown && before.TryGetValue(pair.Key, out var old)
@@ -52,10 +53,10 @@ public static class JoinedLedger
         ];
     }
 
-    /// <summary>Counts each fragment once that came to several writers, because one of them died or stood
-    /// still.</summary>
-    /// <param name="doubtful">What each writer has noted in doubt.</param>
-    /// <param name="counted">What any of them has noted without a doubt.</param>
+    /// <summary>Counts each fragment once that several writers received, because one of them crashed or
+    /// stalled.</summary>
+    /// <param name="doubtful">For each writer, the rows of the fragments that it received in doubt.</param>
+    /// <param name="counted">The fragments that some writer has counted without doubt.</param>
     public static IReadOnlyList<HandoverRow> CountOnce(
         IEnumerable<IReadOnlyList<DoubtfulRow>> doubtful, IEnumerable<HandoverKey> counted)
     {
@@ -73,7 +74,8 @@ public static class JoinedLedger
 
     private static LineSum RestOf(in Handover pair) => pair.Handed.HandedOver - EndedOf(pair.Done);
 
-    /// <summary>Copies were made by writers, for more than one endpoint: each has an end of its own.</summary>
+    /// <summary>The lines with a final outcome, without the copies that writers made for further endpoints, which have
+    /// their own outcomes.</summary>
     private static LineSum EndedOf(LedgerBalance done) => done.Ended - done.Copies;
 
     private static IEnumerable<Handover> Pair(NodeLedgers agents, NodeLedgers writers)

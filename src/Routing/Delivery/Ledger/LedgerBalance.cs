@@ -4,14 +4,14 @@ using Weir.Protocol.Fragments;
 
 namespace Weir.Routing.Delivery.Ledger;
 
-/// <summary>What the ledger counts.</summary>
+/// <summary>The kind of data that a ledger balance counts.</summary>
 public enum LedgerKind : byte
 {
     Lines,
     Samples,
 }
 
-/// <param name="Bytes">Of the lines alone; of samples, as encoded.</param>
+/// <param name="Bytes">For lines, the bytes of their text. For samples, their encoded size.</param>
 public readonly record struct LineSum(long Lines, long Bytes)
 {
     public static LineSum operator +(LineSum a, LineSum b) => new(a.Lines + b.Lines, a.Bytes + b.Bytes);
@@ -19,11 +19,11 @@ public readonly record struct LineSum(long Lines, long Bytes)
     public static LineSum operator -(LineSum a, LineSum b) => new(a.Lines - b.Lines, a.Bytes - b.Bytes);
 }
 
-/// <summary>Lines that a rule dropped, or that found no place.</summary>
-/// <param name="Reason">The word of the metrics.</param>
+/// <summary>The number of lines that were dropped or missed for one reason.</summary>
+/// <param name="Reason">The reason, as it appears in metrics.</param>
 public readonly record struct DroppedLines(string Reason, long Lines);
 
-/// <summary>What became of lines, or samples, added up: the API answers it as it is.</summary>
+/// <summary>The summed outcomes of lines or samples. The API returns this record unchanged.</summary>
 public sealed record LedgerBalance
 {
     /// <summary>The source, destination, tenant, node or hour; null in a total.</summary>
@@ -31,37 +31,40 @@ public sealed record LedgerBalance
 
     public LedgerKind Kind { get; init; }
 
-    /// <summary>The hour in which the lines were stored; null: several.</summary>
+    /// <summary>The hour in which the lines were stored; null if the balance covers several hours.</summary>
     public DateTimeOffset? Hour { get; init; }
 
     /// <summary>The id of the node that read the lines; null in a total.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Where they went, as long as ledgers of several nodes are joined.</summary>
+    /// <summary>The destination of the lines. It is set only while the ledgers of several nodes are being
+    /// joined.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Destination { get; init; }
 
     public LineSum Read { get; init; }
 
-    /// <summary>Read once and owed once more: to a further endpoint or destination.</summary>
+    /// <summary>Additional copies of lines that were read once, for further endpoints or destinations.</summary>
     public LineSum Copies { get; init; }
 
-    /// <summary>Copies for another destination, until <see cref="As"/> has told how they count.</summary>
+    /// <summary>Copies for another destination. <see cref="As"/> moves them to <see cref="Read"/> or
+    /// <see cref="Copies"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public LineSum Again { get; init; }
 
-    /// <summary>By rules, in the order of reasons.</summary>
+    /// <summary>The dropped lines, sorted by reason.</summary>
     public IReadOnlyList<DroppedLines> Dropped { get; init; } = [];
 
     /// <summary>The reasons in <see cref="Dropped"/> that are losses, because no rule selected the lines.</summary>
     public IReadOnlyList<string> LossReasons => [.. Dropped.Select(drop => drop.Reason).Where(Losses.IsLoss)];
 
-    /// <summary>Came to sources that cannot read them again, and found no place; in the order of reasons.</summary>
+    /// <summary>Lines that reached a source but were not collected, and cannot be read again. Sorted by
+    /// reason.</summary>
     public IReadOnlyList<DroppedLines> Missed { get; init; } = [];
 
     public LineSum Waiting { get; init; }
 
-    /// <summary>With the broker: its writers have not delivered them yet.</summary>
+    /// <summary>Lines that were handed to the broker, and that its writers have not delivered yet.</summary>
     [JsonPropertyName("handedOver")]
     public LineSum HandedOver { get; init; }
 
@@ -75,20 +78,23 @@ public sealed record LedgerBalance
 
     public LineSum Discarded { get; init; }
 
-    /// <summary>Lines without a fate. Anything but 0 is a defect, as it is for <see cref="Doubled"/>.</summary>
+    /// <summary>Lines that were read but have no outcome. As with <see cref="Doubled"/>, any value but 0 is a
+    /// defect.</summary>
     public long Lost { get; init; }
 
-    /// <summary>Lines with two fates.</summary>
+    /// <summary>Lines that have two outcomes.</summary>
     public long Doubled { get; init; }
 
-    /// <summary>Both together: what was lost in one hour makes no amends for what was doubled in another.</summary>
+    /// <summary>The sum of lost and duplicated lines. They are added, because duplicates in one hour do not offset a
+    /// loss in another.</summary>
     public long Difference => Lost + Doubled;
 
-    /// <summary>What became of them, without those that wait at this node or were dropped here.</summary>
+    /// <summary>The lines with a final outcome: delivered, dead-lettered, discarded, dropped or missed.</summary>
     internal LineSum Ended => Delivered + DeadLetters + Discarded
         + new LineSum(Dropped.Concat(Missed).Sum(one => one.Lines), Bytes: 0);
 
-    /// <summary>Adds up; what names them stays where it is the same.</summary>
+    /// <summary>Adds two balances. The key, hour, node and destination are kept only if they are the same in
+    /// both.</summary>
     public static LedgerBalance operator +(LedgerBalance a, LedgerBalance b) => a with
     {
         Key = a.Key == b.Key ? a.Key : null,
@@ -110,13 +116,14 @@ public sealed record LedgerBalance
         Doubled = a.Doubled + b.Doubled,
     };
 
-    /// <summary>A destination has read all that came to it, also what others have too. Elsewhere a line is read once,
-    /// and the rest are copies.</summary>
+    /// <summary>Resolves <see cref="Again"/> for a grouping. By destination, every line that a destination received
+    /// counts as read. In other groupings a line is read once, and the rest are copies.</summary>
     public LedgerBalance As(LedgerGrouping by) => by == LedgerGrouping.Destination
         ? this with { Read = Read + Again, Again = default }
         : this with { Copies = Copies + Again, Again = default };
 
-    /// <summary>Of one source, destination, tenant and hour: says what does not balance.</summary>
+    /// <summary>Computes <see cref="Lost"/> and <see cref="Doubled"/> for the balance of one source, destination,
+    /// tenant and hour.</summary>
     internal LedgerBalance Checked()
     {
         var rest = Read.Lines + Again.Lines + Copies.Lines - Waiting.Lines - HandedOver.Lines - Ended.Lines;

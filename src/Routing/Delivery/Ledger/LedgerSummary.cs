@@ -8,20 +8,23 @@ namespace Weir.Routing.Delivery.Ledger;
 
 /// <summary>Hourly totals of a host's ledger, small enough for writers to store when the host departs.</summary>
 /// <param name="Since">Earlier hours are left out.</param>
-/// <param name="Rows">They name no source, and their destination only tells lines from samples.</param>
+/// <param name="Rows">The rows. They have no source, and their destination only distinguishes lines from
+/// samples.</param>
 internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffset Since, IReadOnlyList<LedgerRow> Rows)
 {
-    /// <summary>Hours before the current one: the default range of <c>weir ledger</c>.</summary>
+    /// <summary>The number of hours before the current one that a summary covers, which is the default range of <c>weir
+    /// ledger</c>.</summary>
     public const int HoursMax = 24;
 
-    /// <summary>Encoded size. A day of lines and samples fits; with many drop reasons, fewer hours do.</summary>
+    /// <summary>The maximum encoded size. A day of lines and samples fits, but fewer hours do if there are many drop
+    /// reasons.</summary>
     public const int BytesMax = 1024;
 
-    /// <summary>Of the totals by tenant: as long as a node keeps its own ledger.</summary>
+    /// <summary>The days that the totals by tenant cover, which is as long as a node keeps its own ledger.</summary>
     public const int DaysMax = 30;
 
-    /// <summary>Encoded size of the totals by tenant. A month of four busy tenants fits by the hour, and of forty by
-    /// the day.</summary>
+    /// <summary>The maximum encoded size of the totals by tenant. A month fits by the hour for four busy tenants, and
+    /// by the day for forty.</summary>
     public const int TenantBytesMax = 64 << 10;
 
     private const int HoursPerDay = 24;
@@ -32,7 +35,7 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
     /// </summary>
     private const long CountMax = 1L << 44;
 
-    /// <summary>Its rows name their tenants, and it is the host's final report.</summary>
+    /// <summary>Whether the rows name their tenants, as they do in a host's final report.</summary>
     public bool IsByTenant { get; private init; }
 
     /// <summary>The counts of each day (UTC) before this time are summed into the last hour of that day.</summary>
@@ -94,8 +97,8 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
         return ByteString.Empty;
     }
 
-    /// <param name="encoded">From a host, so it is not trusted.</param>
-    /// <returns>Null if it is empty, too large or malformed.</returns>
+    /// <param name="encoded">A summary from a host, which is not trusted.</param>
+    /// <returns>Null if the input is empty, too large or malformed.</returns>
     public static LedgerSummary? Decode(ByteString encoded) => Decode(encoded, isByTenant: false);
 
     /// <inheritdoc cref="Decode(ByteString)"/>

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Ledger;
 
-/// <summary>By what the ledger is added up.</summary>
+/// <summary>The dimension by which the ledger's rows are summed.</summary>
 public enum LedgerGrouping : byte
 {
     Source,
@@ -25,15 +25,16 @@ public static class LedgerView
                 Key = KeyOf(account.First(), by, node), Hour = account.Key.Hour, Node = node,
             }));
 
-    /// <summary>What became of lines that other nodes read.</summary>
-    /// <returns>A balance for each key, destination and node that read the lines: what was read is not in it.</returns>
+    /// <summary>Sums a writer's outcomes for lines that other nodes have read.</summary>
+    /// <returns>A balance for each key, destination and node that read the lines. It does not include the counts of
+    /// lines read.</returns>
     public static IReadOnlyList<LedgerBalance> Of(IEnumerable<HandoverRow> rows, LedgerGrouping by) => Group(
         rows.Select(row => LedgerBalance.Of(row.Row.Note) with
         {
             Key = KeyOf(row.Row, by, row.Node), Hour = row.Row.Hour, Node = row.Node,
         }));
 
-    /// <returns>In the order of keys.</returns>
+    /// <returns>The sums, sorted by key.</returns>
     public static IReadOnlyList<LedgerBalance> Group(IEnumerable<LedgerBalance> balances) =>
     [
         .. balances.GroupBy(one => (one.Key, one.Kind, one.Node, one.Destination))

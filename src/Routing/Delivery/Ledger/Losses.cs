@@ -4,13 +4,14 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Ledger;
 
-/// <summary>Tells losses from data that a rule drops on purpose, and gives each reason its fault.</summary>
+/// <summary>Distinguishes losses from data that a rule drops on purpose, and creates the fault for each
+/// reason.</summary>
 internal static class Losses
 {
     /// <summary>Counts files, because the number of their unread lines is unknown.</summary>
     public const string FileRemoved = "file_removed";
 
-    // These count logs, for the same reason.
+    // These reasons count whole logs, because the number of their unread lines is unknown.
     public const string ContainerLogRemoved = "container_log_removed";
     public const string ContainerLogDamaged = "container_log_damaged";
     public const string PodLogRemoved = "pod_log_removed";
@@ -39,7 +40,7 @@ internal static class Losses
     {
         if (outcome.StartsWith(LedgerOutcome.MissedPrefix, StringComparison.Ordinal))
             return outcome[LedgerOutcome.MissedPrefix.Length..];
-        // Users choose the reasons of stages, and can choose any of a destination's.
+        // Drops of loki.process are never losses: users choose a stage's reason, and may reuse one of a destination's.
         return outcome.StartsWith(LedgerOutcome.DroppedPrefix, StringComparison.Ordinal)
             && !component.Contains("loki.process.", StringComparison.Ordinal)
             && outcome[LedgerOutcome.DroppedPrefix.Length..] is var reason && IsLoss(reason) ? reason : null;

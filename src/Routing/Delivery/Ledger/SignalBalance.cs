@@ -5,10 +5,10 @@ namespace Weir.Routing.Delivery.Ledger;
 
 /// <summary>The ledger's total for one signal.</summary>
 /// <param name="Signal"><c>lines</c>, <c>samples</c> or <c>spans</c>.</param>
-/// <param name="Drops">Largest first.</param>
+/// <param name="Drops">The drops by component and reason, largest first.</param>
 public sealed record SignalBalance(string Signal, LedgerBalance Total, IReadOnlyList<ComponentDrops> Drops)
 {
-    /// <param name="rows">They still have their destination, except for those of departed hosts.</param>
+    /// <param name="rows">Balances that still have their destination, except for those of departed hosts.</param>
     internal static IReadOnlyList<SignalBalance> Sum(IEnumerable<LedgerBalance> rows) =>
     [
         .. rows.GroupBy(GetSignal).OrderBy(same => same.Key, StringComparer.Ordinal).Select(same => new SignalBalance(

@@ -7,7 +7,7 @@ namespace Weir.Routing.Delivery.Series;
 /// <summary>Bytes that may still be added to a response.</summary>
 internal sealed class ByteBudget(long bytes)
 {
-    /// <summary>Something did not fit.</summary>
+    /// <summary>Whether <see cref="TrySpend"/> has ever failed.</summary>
     public bool HasRefused { get; private set; }
 
     public static ByteBudget CreateUnlimited() => new(long.MaxValue);
@@ -29,7 +29,8 @@ internal sealed class ByteBudget(long bytes)
 /// beyond. Merging gives the count of the union. Not thread-safe.</summary>
 internal sealed class DistinctCount
 {
-    /// <summary>The table is then as large as the registers.</summary>
+    /// <summary>The most hashes that are counted exactly. Their table is then as large as the HyperLogLog
+    /// registers.</summary>
     public const int ExactMax = 6000;
 
     // A standard error of 1.04 / sqrt(32,768) = 0.57 %, so 2 % is 3.5 standard deviations.
@@ -44,7 +45,7 @@ internal sealed class DistinctCount
     public long Count =>
         _registers is null ? _listed : Math.Clamp(HyperLogLog.Estimate(_registers), ExactMax + 1, uint.MaxValue);
 
-    /// <param name="hash">All of its bits must be well mixed.</param>
+    /// <param name="hash">A hash whose bits are all well mixed.</param>
     /// <returns>False if the hash is known to have been added before.</returns>
     public bool Add(uint hash, ByteBudget budget)
     {

@@ -10,10 +10,10 @@ namespace Weir.Routing.Delivery.Series;
 /// <param name="Tenant">Null if the group covers all tenants.</param>
 internal readonly record struct SeriesGroupKey(string Destination, string Endpoint, string? Tenant);
 
-/// <param name="Value">Of the label by which series are grouped.</param>
+/// <param name="Value">The value of the label by which series are grouped.</param>
 internal readonly record struct SeriesRowKey(string Metric, string Value)
 {
-    /// <summary>Collects the series for whose own row there is no room.</summary>
+    /// <summary>The key of the row that collects all series for which no row of their own fits.</summary>
     public static SeriesRowKey Overflow { get; } = new("«overflow»", "");
 }
 
@@ -36,7 +36,8 @@ internal sealed class ObservedRow
     /// <summary>A series has the label <c>le</c> or <c>quantile</c>.</summary>
     public bool HasParts { get; set; }
 
-    /// <summary>Some samples were pushed, so their rate is measured and not derived from a scrape interval.</summary>
+    /// <summary>Whether some samples were pushed, so that their rate is measured instead of derived from a scrape
+    /// interval.</summary>
     public bool IsPushed { get; set; }
 }
 
@@ -49,7 +50,7 @@ internal sealed class ObservedLabel
 
 /// <summary>Series by destination, tenant and row, within a fixed size. A node fills one from its samples, and the
 /// asking node merges those of all nodes into another. Not thread-safe.</summary>
-/// <param name="scale">Multiplies the limits.</param>
+/// <param name="scale">A factor for all size limits.</param>
 internal sealed class ObservedSeries(int scale = 1)
 {
     public const int ExamplesMax = 3;
@@ -80,7 +81,7 @@ internal sealed class ObservedSeries(int scale = 1)
     public ObservedGroup? GetOrAddGroup(SeriesGroupKey key)
     {
         if (Groups.TryGetValue(key, out var group)) return group;
-        // The second overhead pays for its overflow row.
+        // The second RowOverhead reserves space for the group's overflow row.
         var bytes = 2 * RowOverhead + Measure(key.Destination) + Measure(key.Endpoint) + Measure(key.Tenant ?? "");
         return _series.TrySpend(bytes) ? Groups[key] = new ObservedGroup() : null;
     }

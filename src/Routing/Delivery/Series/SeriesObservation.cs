@@ -7,9 +7,9 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Delivery.Series;
 
 /// <summary>Counts the series that one node sends, for one request. Thread-safe.</summary>
-/// <remarks>Of each target, exactly one scrape is counted, and its interval gives the rate. So the result does not
+/// <remarks>Exactly one scrape of each target is counted, and its interval gives the rate, so the result does not
 /// depend on how long other targets take. Pushed samples have no interval, and are counted over time.</remarks>
-/// <param name="pushes">This node pushes to the endpoints itself, so their tenant settings apply.</param>
+/// <param name="pushes">Whether this node pushes to the endpoints itself, so that their tenant settings apply.</param>
 internal sealed class SeriesObservation(ObserveSeries order, bool pushes, TimeProvider time)
 {
     private const int SecondsPerMinute = 60;
@@ -20,7 +20,7 @@ internal sealed class SeriesObservation(ObserveSeries order, bool pushes, TimePr
     private readonly string _family = MetricFamilies.GetBase(order.Metric).ToString();
     private readonly int _rateSeconds = Math.Min(order.Seconds, SecondsPerMinute);
 
-    /// <summary>A timestamp of the node's clock.</summary>
+    /// <summary>When the observation began, by the monotonic clock.</summary>
     public long Started { get; } = time.GetTimestamp();
 
     /// <summary>The field <c>sum</c> of a native histogram that is a stale marker.</summary>
@@ -96,8 +96,8 @@ internal sealed class SeriesObservation(ObserveSeries order, bool pushes, TimePr
         ];
     }
 
-    /// <param name="isLate">The period for the rate of pushed samples is over. A series that its sender delayed still
-    /// counts, with one sample.</param>
+    /// <param name="isLate">Whether the period for measuring the rate of pushed samples is over. A series that its
+    /// sender delayed still counts, with one sample.</param>
     private void Count(ObservedGroup group, SeriesRowKey key, LabelSet series, SampleBatch batch, bool isLate)
     {
         var row = _counts.GetOrAddRow(group, key);

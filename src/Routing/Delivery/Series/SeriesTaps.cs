@@ -17,7 +17,7 @@ internal sealed class SeriesTaps
     private readonly Lock _gate = new();
     private volatile SeriesObservation[] _open = [];
 
-    /// <summary>Reading this once per batch is the only cost while nobody asks.</summary>
+    /// <summary>Whether any observation is open. If none is, this check is the only cost per batch.</summary>
     public bool IsObserving => _open.Length > 0;
 
     public void Add(SeriesObservation observation)

@@ -5,23 +5,24 @@ internal enum EndpointCondition
     /// <summary>No push of this backlog has been answered yet.</summary>
     Unknown,
 
-    /// <summary>It accepts or throttles pushes.</summary>
+    /// <summary>The endpoint accepts or throttles pushes.</summary>
     Working,
 
-    /// <summary>It fails, or its lane is paused.</summary>
+    /// <summary>The endpoint fails, or its lane is paused.</summary>
     Stopped,
 }
 
-/// <summary>What a side lane has received since it last kept up. It tells a storm from an outage or a first read, which
-/// also cause backlogs. Times are as in <see cref="StreamInput.At"/>. Not thread-safe.</summary>
-/// <param name="earlierRate">Of the service before that, in bytes of lines a second; null if unknown.</param>
+/// <summary>Measures the input of a side lane since it last kept up, to distinguish a storm from an outage or a first
+/// read, which also cause backlogs. Times are as in <see cref="StreamInput.At"/>. Not thread-safe.</summary>
+/// <param name="earlierRate">The service's rate before the backlog began, in bytes of lines per second; null if it is
+/// unknown.</param>
 /// <param name="isRestored">The backlog began before the node started.</param>
 /// <seealso href="docs/decisions/0088-side-lanes.md"/>
 internal sealed class BacklogGrowth(string service, double beganAt, double? earlierRate, bool isRestored = false)
 {
     private const int RiseFactor = 4;
 
-    // With the factor, a service may bring a minute of its usual lines at once.
+    // Together with RiseFactor, this lets a service write a minute of its usual lines at once.
     private const double BurstSeconds = 15;
     private const double InputSeconds = 10;
 
@@ -55,7 +56,7 @@ internal sealed class BacklogGrowth(string service, double beganAt, double? earl
         _storedBytes += compressedBytes;
     }
 
-    /// <summary>Compressed bytes a second over the last 10 to 20 seconds.</summary>
+    /// <summary>Returns the input in compressed bytes per second, over the last 10 to 20 seconds.</summary>
     public double MeasureInput(double now)
     {
         Advance(now);
@@ -63,8 +64,8 @@ internal sealed class BacklogGrowth(string service, double beganAt, double? earl
     }
 
     /// <summary>Takes a sample of the backlog for one endpoint.</summary>
-    /// <param name="backlogBytes">Compressed.</param>
-    /// <param name="bytesMin">The least excess that is a storm, in bytes of lines.</param>
+    /// <param name="backlogBytes">The compressed size of the backlog.</param>
+    /// <param name="bytesMin">The smallest excess that counts as a storm, in bytes of lines.</param>
     public void Observe(string endpoint, EndpointCondition condition, long backlogBytes, long bytesMin)
     {
         if (condition == EndpointCondition.Stopped)
@@ -82,7 +83,8 @@ internal sealed class BacklogGrowth(string service, double beganAt, double? earl
         if (backlogBytes * expansion >= 2 * explained + bytesMin) _outrun.Add(endpoint);
     }
 
-    /// <summary>The rate is the average of the whole backlog, so a source that was blocked may catch up.</summary>
+    /// <summary>Whether the input outruns the endpoint, or is far above the earlier rate. It is averaged over the whole
+    /// backlog, so that a source that was blocked may catch up.</summary>
     public bool IsStorm(string endpoint, long bytesMin, double now) => _outrun.Contains(endpoint)
         || _newBytes >= bytesMin + RiseFactor * earlierRate * (now - BeganAt + BurstSeconds);
 

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Storms;
 
 /// <summary>The lines of one stream in a batch.</summary>
-/// <param name="IsOld">They were written well before they were read, as in a first read.</param>
+/// <param name="IsOld">Whether the lines were written well before they were read, as in a first read.</param>
 /// <param name="At">Seconds since the node started.</param>
 internal readonly record struct StreamInput(string Service, long Bytes, bool IsOld, double At);
 
@@ -23,10 +23,10 @@ internal sealed class ServiceRate(double firstAt)
     /// <summary>The start of the open interval.</summary>
     public double OpenedAt { get; private set; } = firstAt;
 
-    /// <summary>Null while too little is known.</summary>
+    /// <summary>The average rate; null until it has been measured for 10 seconds.</summary>
     public double? BytesPerSecond => _seconds < KnownAfterSeconds ? null : _bytes / _seconds;
 
-    /// <summary>Of old and new lines. It fades while the tenant has no backlog.</summary>
+    /// <summary>The recent bytes of both old and new lines. The value decays while the tenant has no backlog.</summary>
     public long RecentBytes { get; set; }
 
     public void Add(in StreamInput input)

@@ -8,20 +8,22 @@ internal sealed class SideLane(int number, BacklogGrowth growth)
 
     public BacklogGrowth Growth { get; set; } = growth;
 
-    /// <summary>Never empty. They are of one service, unless all side lanes were in use.</summary>
+    /// <summary>The streams; never empty. They belong to one service, unless all side lanes were in use.</summary>
     public List<MeteredStream> Streams { get; } = [];
 
     public string Service => Streams[0].Service;
 
-    /// <summary>When a stream last joined a lane for many streams of a service; null for any other lane.</summary>
+    /// <summary>For a side lane that takes many streams of a service, when a stream last joined it. Null for other side
+    /// lanes.</summary>
     public long? GrownAt { get; set; }
 
-    /// <summary>Bytes of all lines that were sent to it.</summary>
+    /// <summary>Bytes of all lines that were sent to this side lane.</summary>
     public long Bytes { get; set; }
 
     /// <summary><see cref="Bytes"/> at the last check whether its streams can return.</summary>
     public long CheckedBytes { get; set; }
 
-    /// <summary>Parts of batches that were directed to it and have not reached a builder.</summary>
+    /// <summary>The number of batch parts that were directed to this side lane and have not reached a builder
+    /// yet.</summary>
     public int Users { get; set; }
 }

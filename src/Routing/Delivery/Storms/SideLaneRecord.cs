@@ -19,7 +19,7 @@ internal sealed record SideLaneRecord(string Destination, string Tenant, int Sid
             string.Create(CultureInfo.InvariantCulture, $"{Side} {Stream.Source}"));
     }
 
-    /// <returns>Null for any other position.</returns>
+    /// <returns>Null if the position is not a valid side lane record.</returns>
     public static SideLaneRecord? Read(SourcePosition row, LabelSets sets)
     {
         if (!row.Source.Key.StartsWith(Prefix, StringComparison.Ordinal)) return null;

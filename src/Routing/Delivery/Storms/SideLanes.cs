@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Storms;
 
-/// <summary>The <see cref="TenantStreams"/> of a node. It restores them at a start, names their storms, and closes the
-/// side lanes that have caught up. Thread-safe.</summary>
+/// <summary>Holds the <see cref="TenantStreams"/> of a node. It restores them at startup, reports their storms, and
+/// closes the side lanes that have caught up. Thread-safe.</summary>
 /// <seealso href="docs/decisions/0088-side-lanes.md"/>
 internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes, TimeProvider time)
 {
@@ -17,10 +17,11 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
     // One second of a tenant's default rate in Loki.
     private const long ThresholdDefault = 4L << 20;
 
-    // The start of a storm stays in the shared lane, and must not fill a small spool or backlog.
+    // The threshold is at most a sixteenth of the spool or backlog limit, because the start of a storm stays in the
+    // shared lane and must not fill it.
     private const int LimitPart = 16;
 
-    // In a minute. A side lane with more input stays, because its streams would soon be moved again.
+    // Bytes per minute. A side lane with more input stays open, because its streams would soon be moved again.
     private const long CalmBytesMax = 16L << 20;
 
     // Only backlogs of at least a quarter of the largest are named.
@@ -29,7 +30,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
 
     private const double OldAfterSeconds = 60;
 
-    // If the input is closer to the delivery rate, their difference is mostly noise.
+    // No time is estimated if the input exceeds this share of the delivery rate, because their difference is then
+    // mostly noise.
     private const double InputShareMax = 0.9;
 
     private static readonly TimeSpan NamedAfter = TimeSpan.FromSeconds(5);
@@ -49,10 +51,10 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
 
     public TimeProvider Time => time;
 
-    /// <summary>No sealed fragment waits for a commit.</summary>
+    /// <summary>Whether no sealed fragment is waiting for a commit.</summary>
     public bool IsAllStored => committer.PendingBytes == 0;
 
-    /// <summary>Simulations lower it, to have storms of a few lines.</summary>
+    /// <summary>The upper bound of the threshold. Simulations lower it, so that a few lines make a storm.</summary>
     public long ThresholdMax { get; set; } = ThresholdDefault;
 
     /// <summary>Bytes of lines in a shared lane from which its heavy streams are moved.</summary>
@@ -82,8 +84,9 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
     public void NoteStored(Fragment fragment) =>
         Find(fragment.Key.Destination, fragment.Key.Tenant)?.NoteStored(fragment);
 
-    /// <summary>Lines with an earlier timestamp say nothing about how fast their service writes now.</summary>
-    /// <param name="clock">Unix nanoseconds.</param>
+    /// <summary>Returns the timestamp before which lines count as old. Old lines say nothing about how fast their
+    /// service writes now.</summary>
+    /// <param name="clock">The current time in Unix nanoseconds.</param>
     /// <param name="now">See <see cref="Now"/>.</param>
     public static long GetOldBefore(long clock, double now) =>
         clock - (long)(Math.Min(now + 1, OldAfterSeconds) * UnixNanoseconds.PerSecond);
@@ -91,8 +94,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
     /// <inheritdoc cref="TenantStreams.FindLargestService"/>
     public string FindLargestService(LaneKey lane) => Find(lane.Destination, lane.Tenant)?.FindLargestService() ?? "";
 
-    /// <summary>Also takes the samples that tell a storm from an outage, each time the node reports its state.
-    /// </summary>
+    /// <summary>Lists the services whose backlog in side lanes is delayed. Each call also samples the backlogs, to
+    /// distinguish a storm from an outage. It is called whenever the node reports its state.</summary>
     /// <param name="parts">The shared lanes and side lanes of one endpoint and tenant.</param>
     public IReadOnlyList<Storm> FindStorms(List<LaneStatus> parts)
     {
@@ -142,7 +145,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
         return condition;
     }
 
-    /// <summary>Side lanes inherit the rate of those that finish, so only their sum has a meaningful time.</summary>
+    /// <summary>Estimates the time until all side lanes are empty. It uses their sums, because the others inherit the
+    /// rate of a side lane that finishes.</summary>
     /// <returns>0 if the backlog does not shrink.</returns>
     private static long EstimateSeconds(List<Storm> sides)
     {
@@ -151,7 +155,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
         return input < output * InputShareMax ? (long)(sides.Sum(side => side.BacklogBytes) / (output - input)) + 1 : 0;
     }
 
-    /// <summary>Joins the side lanes of a service. After an outage, its ordinary streams may have one too.</summary>
+    /// <summary>Merges the side lanes of one service. Much smaller ones are left out, because after an outage its
+    /// ordinary streams may have a side lane too.</summary>
     private static Storm Merge(IEnumerable<Storm> parts)
     {
         var all = parts.ToList();
@@ -168,7 +173,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
         };
     }
 
-    /// <summary>A stream that keeps logging always has lines on their way, so its source waits for one push.</summary>
+    /// <summary>Tries to return the streams of a side lane to the shared lane. An active stream always has lines in
+    /// flight, so its source is paused until the side lane is empty.</summary>
     private async ValueTask CloseAsync(TenantStreams streams, SideLane side, CancellationToken cancel)
     {
         TimeSpan? FindAge() => lanes.FindSideAge(streams.Destination, streams.Tenant, side.Number);

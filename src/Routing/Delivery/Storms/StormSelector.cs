@@ -13,7 +13,8 @@ internal static class StormSelector
     public const int LengthMax = 2000;
 
     /// <param name="omitted">Labels that the streams do not have yet where the selector is applied.</param>
-    /// <returns>If no selector fits all streams, one for the first of them; "" if there is none.</returns>
+    /// <returns>A selector for all heavy streams or, if none fits, for as many of the first ones as possible. Empty if
+    /// there is none.</returns>
     public static string Create(IReadOnlyList<LabelSet> heavy, IReadOnlyList<LabelSet> others, Label[] omitted)
     {
         for (var count = heavy.Count; count > 0; count /= 2)
@@ -27,7 +28,8 @@ internal static class StormSelector
         return "";
     }
 
-    /// <param name="listsValues">Otherwise, values match by their common beginning and end.</param>
+    /// <param name="listsValues">If true, the matchers list all values. Otherwise values match by their common prefix
+    /// and suffix.</param>
     private static string? TryCreate(
         LabelSet[] heavy, IReadOnlyList<LabelSet> others, Label[] omitted, bool listsValues)
     {
@@ -76,7 +78,7 @@ internal static class StormSelector
 
     private static string Join(List<string> matchers) => $"{{{string.Join(", ", matchers.Distinct())}}}";
 
-    /// <summary>Remedies mark their commands with backticks, so a selector must not have any.</summary>
+    /// <summary>Quotes a label value. Backticks are escaped, because remedies use them to mark commands.</summary>
     private static string Quote(string value)
     {
         var text = new ArrayBufferWriter<byte>();

@@ -10,7 +10,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Storms;
 
 /// <param name="Stream">"" stands for all streams that are not listed.</param>
-/// <param name="Bytes">Of the lines.</param>
+/// <param name="Bytes">The size of the lines.</param>
 internal sealed record StreamAmount(string Stream, long Entries, long Bytes);
 
 /// <param name="HasMore">The time ran out before the whole backlog was read.</param>
@@ -19,7 +19,7 @@ internal sealed record StreamDiscardResult(IReadOnlyList<StreamAmount> Streams, 
 /// <summary>One request to measure or discard some streams in the backlog of a lane.</summary>
 /// <remarks>Fragments with only these streams are acknowledged as discarded. The others get a
 /// <see cref="DiscardMark"/>, which also tells the next request where to continue.</remarks>
-/// <param name="lane">As in <see cref="LanePauses.IdOf(in LaneKey)"/>.</param>
+/// <param name="lane">The lane's id from <see cref="LanePauses.IdOf(in LaneKey)"/>.</param>
 /// <param name="timeMax">After this time, no further fragments are read.</param>
 internal sealed class StreamDiscarder(
     string lane, StreamFilter streams, TimeSpan timeMax, ISpool spool, LaneSet lanes, WriterContext context)
@@ -37,7 +37,7 @@ internal sealed class StreamDiscarder(
 
     public StreamDiscardResult Result => new([.. _amounts.Values], _hasMore);
 
-    /// <summary>Changes nothing.</summary>
+    /// <summary>Measures the selected streams in the backlog, without discarding them.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public async ValueTask MeasureAsync(CancellationToken cancel)
     {
@@ -46,7 +46,7 @@ internal sealed class StreamDiscarder(
             if (IsMeant(backlog.Lane)) await ReadAsync(backlog, cancel);
     }
 
-    /// <summary>Call it while no runner can start.</summary>
+    /// <summary>Discards the selected streams. Call it while no runner can start.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public async ValueTask DiscardAsync(Committer committer, CancellationToken cancel)
     {
@@ -99,7 +99,7 @@ internal sealed class StreamDiscarder(
         if (PushEntries.Read(FragmentKind.LokiPush, [fragment], context.Encoders) is not { } entries) return;
 
         var earlier = lanes.Discards.List(key, fragment.Id);
-        // The lane books the entries that an interrupted push has settled.
+        // Skip the entries that an interrupted push has already settled: the lane accounts for them.
         var progress = lanes.Progress.Find(key, fragment);
         var waiting = Array.FindAll(entries.All, place => progress?.Find(place).IsWaiting != false);
         var keepsAny = waiting.Length < entries.Count;

@@ -10,7 +10,7 @@ internal sealed record MeteredStream(LabelSet Labels, string Source)
 
     public long Bytes { get; set; }
 
-    /// <summary>In the journal, each unit is a service.</summary>
+    /// <summary>Returns the service of a stream. For the journal, each systemd unit is a service.</summary>
     public static string GetService(LabelSet labels) =>
         ServiceName.FindUnit(labels)?.Value ?? ServiceName.FindSwarmService(labels) ?? ServiceName.Of(labels);
 }
@@ -70,7 +70,8 @@ internal sealed class StreamMeter
         var service = _streams.Values.GroupBy(stream => stream.Service).MaxBy(Sum)!
             .OrderByDescending(stream => stream.Bytes).ToList();
 
-        // Half of the service's bytes are in streams of the typical size or more. Much smaller ones are quiet.
+        // Find the typical stream size: half of the service's bytes are in streams at least that large. Much smaller
+        // streams count as quiet.
         var typical = 0;
         for (var left = Sum(service) / 2; left > service[typical].Bytes; typical++) left -= service[typical].Bytes;
         var heavy = service.FindAll(stream => stream.Bytes >= service[typical].Bytes / StreamShare);

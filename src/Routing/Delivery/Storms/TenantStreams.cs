@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Storms;
 
 /// <summary>Decides which streams of one destination and tenant go to side lanes. Thread-safe.</summary>
-/// <remarks>A stream may move to a side lane at any time, because the barrier keeps it behind its older lines. Nothing
-/// holds the shared lane back, so a stream returns only when its side lane has nothing left.</remarks>
+/// <remarks>A stream may move to a side lane at any time, because the barrier keeps its new lines behind its older
+/// ones. The shared lane has no barrier, so a stream returns only when its side lane is empty.</remarks>
 /// <seealso href="docs/decisions/0088-side-lanes.md"/>
 internal sealed class TenantStreams(string destination, string tenant, SideLanes node)
 {
@@ -16,7 +16,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     private const int QuietStreamsMax = 256;
     private const int ServicesMax = 1024;
 
-    // Parts of the threshold: the input between two reviews, and the least that a heavy stream has waiting.
+    // Divisors of the threshold: for the input between two reviews, and for the minimum backlog of a heavy stream.
     private const int ReviewPart = 16;
     private const int HeavyPart = 4;
     private const int MeteredThresholds = 16;
@@ -38,9 +38,9 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     private readonly PauseGate _open = new(); // down while a side lane is closing
     private SideLane? _closing;
     private long _threshold = SideLanes.ThresholdMin;
-    private long _waitingBytes; // of the shared lane at the last review
-    private long _newBytes; // since that review
-    private long _unstoredBytes; // on their way to the shared lane
+    private long _waitingBytes; // the shared lane's backlog at the last review
+    private long _newBytes; // input since the last review
+    private long _unstoredBytes; // bytes for the shared lane that are not committed yet
     private bool _isForgetting; // a record that is written now could be deleted by the next commit
     private bool _wasUsed = true;
     private volatile bool _isRetired;
@@ -49,7 +49,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
 
     public string Tenant => tenant;
 
-    /// <summary>The tenant was idle, and this object moves no more streams. Ask for a new one.</summary>
+    /// <summary>Whether the tenant was idle and this object moves no more streams. The caller must then get a new
+    /// one.</summary>
     public bool IsRetired => _isRetired;
 
     /// <summary>Counts a stream's part of a batch. Count all parts before <see cref="TryEnter"/>.</summary>
@@ -74,7 +75,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     /// <summary>Chooses the lane for a stream's part of a batch.</summary>
     /// <param name="intake">Measures the batches that wait for the destination's builders.</param>
     /// <param name="side">Null for the shared lane. Otherwise, call <see cref="Leave"/> after posting the part.</param>
-    /// <returns>False while the stream's side lane is closing: call <see cref="AwaitOpenAsync"/>.</returns>
+    /// <returns>False while the stream's side lane is closing. Call <see cref="AwaitOpenAsync"/> and try
+    /// again.</returns>
     public bool TryEnter(LabelSet stream, in StreamInput input, ByteGate intake, out SideLane? side)
     {
         lock (_gate)
@@ -101,7 +103,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
 
     public ValueTask AwaitOpenAsync(CancellationToken cancel) => _open.PassAsync(cancel);
 
-    /// <summary>The fragment's lane now counts its bytes itself.</summary>
+    /// <summary>Accounts for a fragment that was committed, whose bytes its lane counts from now on.</summary>
     public void NoteStored(Fragment fragment)
     {
         var number = PartitionNumber.GetSide(fragment.Key.Partition);
@@ -120,7 +122,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
 
     /// <summary>Forgets silent services, and the causes of backlogs that have been delivered.</summary>
     /// <param name="ageMax">A side lane keeps up if its oldest data is younger.</param>
-    /// <param name="hasBacklog">Some lane of the tenant has data waiting.</param>
+    /// <param name="hasBacklog">Whether any lane of the tenant has a backlog.</param>
     public void Expire(TimeSpan ageMax, bool hasBacklog)
     {
         var now = node.Now;
@@ -196,13 +198,14 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
         }
     }
 
-    /// <summary>The records of a closed side lane are deleted, so streams may be moved again.</summary>
+    /// <summary>Call it once the records of a closed side lane are deleted, so that streams may be moved
+    /// again.</summary>
     public void NoteForgotten()
     {
         lock (_gate) _isForgetting = false;
     }
 
-    /// <summary>Succeeds if the tenant has no side lane, and had no lines since the last call.</summary>
+    /// <summary>Retires this object if the tenant has no side lane, and has had no lines since the last call.</summary>
     public bool TryRetire()
     {
         lock (_gate)

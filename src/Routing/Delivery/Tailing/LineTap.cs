@@ -8,16 +8,16 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Routing.Delivery.Tailing;
 
-/// <summary>One order for lines on the node where they are born: what matches is copied, as far as there is room. Never
-/// waits.</summary>
-/// <param name="linesPerSecond">What the asker can use on average; 0: as many as there is room for.</param>
-/// <param name="readsEntries">Send the whole entry of each matching line.</param>
+/// <summary>One live tail on the node that reads the lines. It copies matching lines into a bounded buffer, and never
+/// blocks a source.</summary>
+/// <param name="linesPerSecond">The average rate that the requester can use; 0 for as many lines as fit.</param>
+/// <param name="readsEntries">If true, the whole multi-line entry of each matching line is sent.</param>
 internal sealed class LineTap(string asker, ulong id, LogFilter filter, int linesPerSecond, bool readsEntries = false)
 {
-    // Beside its bytes a line costs its object and the fields of the message.
+    // The overhead of a line besides its bytes: its object and the fields of the message.
     private const int LineCost = 64;
 
-    // Remembered answers of the selector, and sources.
+    // The most streams whose selector result is cached, and the most sources that are tracked.
     private const int KnownMax = 10_000;
 
     /// <summary>A source without lines is forgotten after 30 s.</summary>
@@ -29,30 +29,33 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     private List<TailLine> _pending = [];
     private int _pendingBytes;
     private long _lost;
-    private long _parsed; // or asked to be, since the last sending
+    private long _parsed; // lines that needed the filter's parsers since the last send
     private long _sendings;
 
-    // A token bucket, in lines. A reader of entries starts with a full one; a sample is spread from its start.
+    // A token bucket, in lines. A tail of whole entries starts with a full bucket. A tail that samples lines starts
+    // with one interval's tokens, so that its lines are spread evenly.
     private long _allowance = CountLines(linesPerSecond, readsEntries ? TailLimits.BurstMax : TailLimits.SendEvery);
 
     public string Asker => asker;
 
     public ulong Id => id;
 
-    /// <summary>By the clock that the node's taps are given.</summary>
+    /// <summary>When the tail expires unless it is renewed, as a timestamp of the monotonic clock.</summary>
     public long ExpiresAt { get; set; }
 
-    /// <summary>Null: all.</summary>
+    /// <summary>The tenants whose lines the tail may see; null for all.</summary>
     public HashSet<string>? Tenants { get; init; }
 
-    /// <summary>One for each batch: sources show theirs at the same time.</summary>
+    /// <summary>Creates a matcher for one batch. Matchers are not shared, because sources call the tail
+    /// concurrently.</summary>
     public FilterMatcher CreateMatcher() => new(filter)
     {
         MayRunStages = () => Interlocked.Increment(ref _parsed) <= TailLimits.ParsedLinesMax,
         IgnoresLevel = readsEntries,
     };
 
-    /// <summary>Takes consecutive lines of a batch that have the same labels and source.</summary>
+    /// <summary>Filters a run of consecutive lines that have the same labels and source, and buffers the
+    /// matches.</summary>
     /// <param name="matcher">Created on first use, and kept by the caller for the rest of the batch.</param>
     public void Show(
         string destination, string tenant, LogBatch batch, ReadOnlySpan<Entry> run, ref FilterMatcher? matcher)
@@ -76,14 +79,14 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         }
     }
 
-    /// <summary>They could not be sent.</summary>
+    /// <summary>Counts lines that could not be sent to the requester.</summary>
     public void Lost(long lines)
     {
         lock (_gate) _lost += lines;
     }
 
-    /// <summary>Called once for each sending.</summary>
-    /// <returns>What waits, or null when nothing does.</returns>
+    /// <summary>Takes the buffered lines and refills the token bucket. Call it once per send interval.</summary>
+    /// <returns>The buffered lines and the count of lost ones; null if there are neither.</returns>
     public TailLines? Take()
     {
         ForgetSources(Interlocked.Increment(ref _sendings));
@@ -134,7 +137,8 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         else if (readsEntries && source.IsOpen) source.Hold(line, text);
     }
 
-    /// <summary>The limits decide at an entry's first line, so that an entry is sent whole or not at all.</summary>
+    /// <summary>Buffers a line if the limits allow it. They are checked at an entry's first line, so that an entry is
+    /// sent whole or not at all.</summary>
     private void Offer(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
     {
         lock (_gate)
@@ -156,7 +160,7 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Buffers one line, or counts it as lost. Call it under the lock.</summary>
     private void Add(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
     {
         var cost = CostOf(line, text) + source.Pod.Length;
@@ -189,7 +193,8 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     private static int CostOf(in TappedLine line, ReadOnlySpan<byte> text) =>
         Math.Min(text.Length, TailLimits.LineBytesMax) + line.Stream.Stream.Length + LineCost;
 
-    /// <summary>A forgotten source's next line begins an entry.</summary>
+    /// <summary>Forgets idle sources, and those beyond the limits. A forgotten source's next line begins a new
+    /// entry.</summary>
     private void ForgetSources(long sending)
     {
         var (count, bytes) = (0, 0L);

@@ -7,12 +7,12 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Delivery.Tailing;
 
-/// <summary>Sends lines to the node that asked for them.</summary>
-/// <returns>False when they surely do not arrive.</returns>
+/// <summary>Sends the lines of a live tail to the node that requested them.</summary>
+/// <returns>False if the lines certainly did not arrive.</returns>
 public delegate ValueTask<bool> SendTailLines(string asker, TailLines lines, CancellationToken cancel);
 
-/// <summary>The orders for lines of this node: kept while they are renewed, and served beside the delivery
-/// path.</summary>
+/// <summary>The live tails that are open on this node. A tail stays open while its requester renews it, and never
+/// blocks the delivery path.</summary>
 public sealed class LineTaps(TimeProvider time)
 {
     private readonly Lock _gate = new();
@@ -20,15 +20,15 @@ public sealed class LineTaps(TimeProvider time)
     private readonly List<(string Asker, TailLines Message)> _refusals = [];
     private LineTap[]? _open;
 
-    /// <summary>Null while nobody tails: all that a batch costs then is this read.</summary>
+    /// <summary>The open tails; null if there are none, in which case this read is the only cost per batch.</summary>
     internal LineTap[]? Open => Volatile.Read(ref _open);
 
-    /// <summary>Sees the same lines as the tails, for alert rules.</summary>
+    /// <summary>Counts lines for alert rules. It sees the same lines as the tails.</summary>
     internal LineCounting Counting { get; } = new(time);
 
     internal ServiceSources Sources { get; } = new();
 
-    /// <summary>Takes or renews an order; a refusal is sent to its asker.</summary>
+    /// <summary>Opens or renews a tail. If the request is rejected, the reason is sent to the requester.</summary>
     public void Take(string asker, TailOrder order)
     {
         var life = TimeSpan.FromMilliseconds(Math.Clamp(
@@ -55,7 +55,7 @@ public sealed class LineTaps(TimeProvider time)
         lock (_gate) Keep(tap => tap.Asker != asker || tap.Id != id);
     }
 
-    /// <summary>Sends what matched to whoever ordered it, until cancelled.</summary>
+    /// <summary>Periodically sends each tail's matching lines to its requester, until it is cancelled.</summary>
     public async Task RunAsync(SendTailLines send, CancellationToken cancel)
     {
         while (true)
@@ -75,9 +75,9 @@ public sealed class LineTaps(TimeProvider time)
         }
     }
 
-    /// <summary>Shows a batch to those who tail. Its entries have their final labels.</summary>
+    /// <summary>Passes a batch to the open tails. Its entries must have their final labels.</summary>
     /// <param name="tenants">The tenant of each target.</param>
-    /// <param name="targetOf">The target of each entry; -1: it is dropped.</param>
+    /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>
     internal static void Show(
         LineTap[] taps, LogBatch batch, string destination, ReadOnlySpan<int> targetOf, Func<int, string> tenants)
     {
@@ -118,8 +118,8 @@ public sealed class LineTaps(TimeProvider time)
             await send(asker, message, cancel);
     }
 
-    /// <summary>Under the gate.</summary>
-    /// <returns>Why not; "" when it is open.</returns>
+    /// <summary>Opens a tail. Call it under the lock.</summary>
+    /// <returns>Why the tail was rejected; empty if it was opened.</returns>
     private string TryOpen(string asker, TailOrder order, long expiresAt)
     {
         var open = _open ?? [];

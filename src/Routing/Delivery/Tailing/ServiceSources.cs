@@ -8,13 +8,14 @@ namespace Weir.Routing.Delivery.Tailing;
 /// source. Thread-safe.</summary>
 internal sealed class ServiceSources
 {
-    /// <summary>Further services are not recorded, so their source is unknown.</summary>
+    /// <summary>The most pairs of source and service. Further services are not recorded, so their source is
+    /// unknown.</summary>
     private const int PairsMax = 2000;
 
     private readonly ConcurrentDictionary<(string Source, string Service), bool> _pairs = [];
     private int _count;
 
-    /// <summary>Call it once for a new stream, not for each line.</summary>
+    /// <summary>Records the source of a stream's service. Call it once for a new stream, not for each line.</summary>
     public void Add(string source, LabelSet stream)
     {
         if (Volatile.Read(ref _count) >= PairsMax) return;

@@ -10,12 +10,12 @@ internal enum TappedEntry : byte
     /// <summary>No line has matched yet.</summary>
     Undecided,
 
-    /// <summary>The filter excludes its first line.</summary>
+    /// <summary>The filter excludes the entry's first line.</summary>
     Excluded,
 
     Sent,
 
-    /// <summary>It matched while the tail was over its limit.</summary>
+    /// <summary>The entry matched while the tail was over its limit.</summary>
     Lost,
 }
 
@@ -32,7 +32,7 @@ internal sealed class TappedSource(string destination, string tenant, ulong key)
     private ArrayBufferWriter<byte> _texts = new();
     private EntryReader _reader;
 
-    /// <summary>From the metadata of its lines; "" if that has none.</summary>
+    /// <summary>The pod name from the metadata of the source's lines; empty if there is none.</summary>
     public string Pod { get; init; } = "";
 
     public Lock Gate { get; } = new();
@@ -45,13 +45,13 @@ internal sealed class TappedSource(string destination, string tenant, ulong key)
 
     public TappedEntry State { get; set; }
 
-    /// <summary>0 until the entry is sent.</summary>
+    /// <summary>The id of the current entry; 0 until the entry is sent.</summary>
     public ulong EntryId { get; set; }
 
     /// <summary>A line of the entry has passed the filter, apart from its level.</summary>
     public bool HasMatch { get; set; }
 
-    /// <summary>The number of the sending in which it last had a line.</summary>
+    /// <summary>The number of the send interval in which the source last had a line.</summary>
     public long SeenAt { get; set; }
 
     /// <inheritdoc cref="EntryReader.Continues"/>
@@ -79,7 +79,7 @@ internal sealed class TappedSource(string destination, string tenant, ulong key)
         return level;
     }
 
-    /// <summary>Keeps a copy, because a later line of the entry may match.</summary>
+    /// <summary>Keeps a copy of a line, because a later line of its entry may match.</summary>
     public void Hold(in TappedLine line, ReadOnlySpan<byte> text)
     {
         _texts.Write(text);

@@ -3,9 +3,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>What one backend gets of the fragments that a <see cref="LaneMover"/> has taken. Its writer sees a queue
-/// with one push.</summary>
-/// <param name="parts">Not released here: they are made for this push, or the mover holds them.</param>
+/// <summary>One backend's share of the fragments that a <see cref="LaneMover"/> has taken. The backend's writer sees it
+/// as a queue with a single push.</summary>
+/// <param name="parts">The fragments. This class does not release them: they were created for this push, or the mover
+/// holds them.</param>
 internal sealed class BackendShare(LaneKey key, List<Fragment> parts, LaneRefusals refusals) : ILaneQueue
 {
     private volatile bool _isSettled;
@@ -16,10 +17,10 @@ internal sealed class BackendShare(LaneKey key, List<Fragment> parts, LaneRefusa
 
     public LaneRefusals Refusals => refusals;
 
-    /// <summary>What the backend has not decided about.</summary>
+    /// <summary>The fragments that the backend has neither accepted nor rejected yet.</summary>
     public IReadOnlyList<Fragment> Waiting => _isSettled ? [] : parts;
 
-    /// <summary>What it has refused.</summary>
+    /// <summary>The dead letters for the entries that the backend has rejected.</summary>
     public IReadOnlyList<DeadLetter> Letters { get; private set; } = [];
 
     public ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
@@ -38,12 +39,12 @@ internal sealed class BackendShare(LaneKey key, List<Fragment> parts, LaneRefusa
 
     public void Rewind(List<Fragment> fragments)
     {
-        // They wait until they are acknowledged.
+        // Nothing to do: the fragments count as waiting until they are acknowledged.
     }
 
     public void Release()
     {
-        // The writer holds all of it.
+        // Nothing to release: the writer has taken all fragments.
     }
 
     public (long Fragments, long Bytes, TimeSpan OldestAge) Backlog() => (Waiting.Count, 0, TimeSpan.Zero);

@@ -3,10 +3,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Answers;
 
-/// <summary>What a push's answer asks for.</summary>
+/// <summary>The meaning of an endpoint's response to a push, which decides the next step.</summary>
 internal enum Verdict : byte
 {
-    /// <summary>Stored.</summary>
+    /// <summary>All entries were stored.</summary>
     Accepted,
 
     /// <summary>Some entries are invalid; the valid ones were stored.</summary>
@@ -15,48 +15,49 @@ internal enum Verdict : byte
     /// <summary>Some streams are blocked; the others were stored.</summary>
     Blocked,
 
-    /// <summary>The tenant may have no more streams; those that it has were stored.</summary>
+    /// <summary>The tenant has reached its stream limit. Entries of existing streams were stored.</summary>
     StreamLimit,
 
-    /// <summary>Refused as a whole and for good.</summary>
+    /// <summary>The whole push was rejected permanently.</summary>
     Refused,
 
-    /// <summary>Refused for something in it; the rest may be good.</summary>
+    /// <summary>The push was rejected because of some entry in it. The other entries may be valid.</summary>
     Tainted,
 
-    /// <summary>Too large at once: split and send again.</summary>
+    /// <summary>The request is too large, and has to be split and sent again.</summary>
     TooLarge,
 
-    /// <summary>Wait as asked; no failure.</summary>
+    /// <summary>The endpoint asks to wait. This does not count as a failure.</summary>
     Throttled,
 
-    /// <summary>Wrong address or credentials: keep the data, try again slowly, say so loudly.</summary>
+    /// <summary>The address or the credentials are wrong. The data is kept and retried slowly, and an error is
+    /// reported.</summary>
     Misconfigured,
 
-    /// <summary>Not stored, or nobody knows: try again.</summary>
+    /// <summary>The push was not stored, or its outcome is unknown. It is retried.</summary>
     Failed,
 
-    /// <summary>It has failed in the same way again and again: an entry may be the cause.</summary>
+    /// <summary>The push has repeatedly failed in the same way, so one of its entries may be the cause.</summary>
     Stuck,
 }
 
-/// <param name="Reason">The word for counters where entries are given up.</param>
+/// <param name="Reason">The <see cref="DropReason"/> for entries that are not delivered.</param>
 internal readonly record struct Decision(Verdict Verdict, string Reason = "");
 
-/// <summary>The answers that mean the same at every backend: a table without state.</summary>
+/// <summary>Classifies the responses that mean the same for every backend. It has no state.</summary>
 internal static class AnswerTable
 {
     public const int IngestionBlocked = 260;
     public const int TooManyRequests = 429;
 
-    /// <summary>Mimir can be set to send it instead of a 429 for its rate limits.</summary>
+    /// <summary>Mimir can be configured to return this status instead of 429 for its rate limits.</summary>
     public const int ServiceOverloaded = 529;
 
     /// <returns>Null if the backend has to decide.</returns>
     public static Decision? DecideCommon(in PushAnswer answer)
     {
         if (answer.Outcome != PushOutcome.Answered) return new Decision(Verdict.Failed);
-        // The status says to try again, but the same push would never pass.
+        // Whatever the status suggests, a retry of the same request would never succeed.
         if (answer.Status is 400 or >= 500 && AnswerText.IsTooLarge(answer.Detail))
             return new Decision(Verdict.TooLarge, DropReason.IngesterError);
         if (IsMissingTenantError(answer)) return new Decision(Verdict.Misconfigured);

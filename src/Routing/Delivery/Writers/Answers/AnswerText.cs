@@ -4,24 +4,25 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Writers.Answers;
 
-/// <summary>What the text of an answer says beyond its status, on whatever wire it comes.</summary>
+/// <summary>Recognizes known phrases in the text of a response, for any protocol.</summary>
 internal static class AnswerText
 {
-    /// <summary>Loki's distributor adds it to the parts of a stream that it shards.</summary>
+    /// <summary>The label that Loki's distributor adds to the shards of a stream.</summary>
     public const string StreamShardLabel = "__stream_shard__";
 
-    // Only Loki, Prometheus and their relatives write these, about entries that they have read.
+    // Only Loki, Prometheus and related servers use these phrases, and only about entries that they have decoded.
     private static readonly string[] DataWords =
     [
         "for stream", "stream '{", "error parsing labels", "out of order", "out of bounds", "too old sample",
         "duplicate sample", "err-mimir-",
     ];
 
-    // gRPC between the parts of Loki or Mimir, Loki's max_decompressed_size, and Mimir's own limit.
+    // Size limits of gRPC between the components of Loki or Mimir, of Loki's max_decompressed_size, and of Mimir
+    // itself.
     private static readonly string[] SizeWords =
         ["larger than max", "too large than max", "larger than the allowed limit"];
 
-    // Loki ends the whole push at the first name of metadata that it cannot make a label name of.
+    // Loki rejects the whole push at the first metadata name that it cannot convert to a label name.
     private static readonly string[] NameWords = ["normalization for label name", "label name is empty"];
 
     // The hash ring of Loki, Mimir and Tempo fails only the streams whose ingesters are down.
@@ -41,13 +42,14 @@ internal static class AnswerText
 
     public static bool IsWrongPath(string text) => HasAny(text, PathWords) && !QuotesLabels(text);
 
-    /// <summary>Prometheus knows the path, but was started without the flag for it.</summary>
+    /// <summary>Whether Prometheus reports that it was started without the flag that enables this receiver.</summary>
     public static bool IsReceiverDisabled(string text) =>
         text.Contains("write receiver needs to be enabled", StringComparison.Ordinal);
 
     public static bool IsInvalidTenant(string text) => HasAny(text, TenantWords) && !QuotesLabels(text);
 
-    /// <summary>A multi-tenant Loki, Mimir or Tempo says this to a push without a tenant.</summary>
+    /// <summary>Whether this is the response of a multi-tenant Loki, Mimir or Tempo to a push without a
+    /// tenant.</summary>
     public static bool IsMissingTenant(string text) =>
         text.Contains("no org id", StringComparison.Ordinal) && !QuotesLabels(text);
 
@@ -55,26 +57,28 @@ internal static class AnswerText
 
     public static bool IsBadName(string text) => HasAny(text, NameWords);
 
-    /// <summary>Mimir or Cortex takes these samples from the other replica of a pair. Older versions misspell "match".
-    /// </summary>
+    /// <summary>Whether Mimir or Cortex reports that it accepts these samples from the other replica of an HA pair.
+    /// Older versions misspell "match".</summary>
     public static bool IsOtherReplica(string text) => text.Contains("replicas did not ma", StringComparison.Ordinal);
 
     public static bool IsStreamLimit(string text) =>
         text.Contains("active stream limit", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Of the streams of a push, only those above their own rate were refused.</summary>
+    /// <summary>Whether this is Loki's per-stream rate limit, which rejects only the streams of a push that exceed
+    /// it.</summary>
     public static bool IsStreamRate(string text) =>
         text.Contains("Per stream rate limit exceeded", StringComparison.Ordinal);
 
-    /// <summary>Loki says how much it refused and what one second allows. It does not say its burst: the push may be
-    /// above that too, or not.</summary>
+    /// <summary>Whether Loki's rate limit response shows a push larger than one second's limit. Loki does not report
+    /// its burst, so the push may or may not exceed that too.</summary>
     public static bool IsAboveRate(string text) =>
         BytesAfter(text, "limit: ") is > 0 and var rate && BytesAfter(text, "totaling ") > rate;
 
     public static bool HasAny(string text, string[] words) =>
         Array.Exists(words, word => text.Contains(word, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Such an answer is about the data, and a label value can contain any words.</summary>
+    /// <summary>Whether a response quotes labels. It is then about the data, and a label value in it can contain any
+    /// words.</summary>
     private static bool QuotesLabels(string text) => text.Contains("=\"", StringComparison.Ordinal);
 
     public static string? Between(string text, string before, string after)
@@ -84,7 +88,7 @@ internal static class AnswerText
         return end < 0 ? null : text[(start + before.Length)..end];
     }
 
-    /// <summary>Reads <c>200</c>, <c>'200'</c> or <c>1.5MB</c>.</summary>
+    /// <summary>Parses the size that follows a word, such as <c>200</c>, <c>'200'</c> or <c>1.5MB</c>.</summary>
     public static double? BytesAfter(string text, string word)
     {
         var at = text.IndexOf(word, StringComparison.Ordinal);

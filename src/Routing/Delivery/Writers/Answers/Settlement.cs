@@ -21,10 +21,10 @@ internal readonly record struct Settlement(Decision Decision, int Status, string
     /// <summary>The push was in doubt at some time, whatever a lookup has found since.</summary>
     public bool WasInDoubt { get; init; }
 
-    /// <summary>Attempts that failed.</summary>
+    /// <summary>The number of attempts that failed.</summary>
     public int Failures { get; init; }
 
-    /// <summary>For entries of which nobody can tell whether the endpoint has them.</summary>
+    /// <summary>Returns a copy for entries of which it cannot be determined whether the endpoint has them.</summary>
     public Settlement AsUnconfirmed() => Because(DropReason.Unconfirmed);
 
     public Rejection ToRejection() => new(Decision.Reason, Status, Detail);

@@ -8,7 +8,7 @@ using Weir.Routing.Delivery.Writers.Sending;
 
 namespace Weir.Routing.Delivery.Writers.Backends;
 
-/// <param name="PathEnd">The end of the URL's path by which it is recognised; "" for any.</param>
+/// <param name="PathEnd">The end of the URL path by which the backend is recognized; empty for any path.</param>
 internal sealed record BackendEntry(
     FragmentKind Wire, string PathEnd, Func<BackendContext, IPushPort, IBackend> Create);
 

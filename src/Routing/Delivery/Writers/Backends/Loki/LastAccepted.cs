@@ -7,7 +7,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 /// still accepts that stream. A large push usually has enough lines of its own to test with.</summary>
 internal sealed class LastAccepted(EntryDecoder decode)
 {
-    /// <summary>Compressed. Each lane that is in use holds up to this much.</summary>
+    /// <summary>The most compressed bytes that each active lane keeps.</summary>
     private const int BytesMax = 4096;
 
     private readonly Queue<(byte[] Body, FragmentFacts Facts)> _pushes = new();

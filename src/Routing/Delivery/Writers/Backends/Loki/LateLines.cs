@@ -8,8 +8,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>How certain a <see cref="LineSearch"/> is of the lines of a request: which rejected ones are certainly
-/// absent from Loki, and which of the others have no proof. Lines are places in <see cref="PushEntries"/>.</summary>
+/// <summary>Tracks the certainty of a <see cref="LineSearch"/> about the lines of a request: which rejected lines are
+/// certainly absent from Loki, and which of the others are unproven. Lines are indexes in
+/// <see cref="PushEntries"/>.</summary>
 internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntries entries, LokiLookup lookup)
 {
     private readonly List<int> _absent = [];
@@ -17,7 +18,8 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
     private readonly HashSet<int> _unverified = [];
     private Doubt _doubt = doubt;
 
-    /// <summary>The request has one element, whose entries cannot push each other out of Loki's window.</summary>
+    /// <summary>Whether the request has a single stream element, whose entries cannot push each other out of Loki's
+    /// window.</summary>
     public bool IsOneElement => request.Own is not null;
 
     public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));
@@ -45,7 +47,8 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
 
     public void NoteUnverified(int[] lines) => _unverified.UnionWith(lines);
 
-    /// <summary>Loki cannot remove duplicates across streams, so only absent lines may go to a time shard.</summary>
+    /// <summary>Lists the lines that may go to a time shard. Only absent lines may, because Loki cannot remove
+    /// duplicates across streams.</summary>
     public int[] ListShardable() => [.. _absent.Where(line => !TimeShards.IsFinal(entries[line].Stream)).Order()];
 
     /// <param name="stored">The lines that count as delivered.</param>

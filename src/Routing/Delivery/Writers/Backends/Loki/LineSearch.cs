@@ -7,13 +7,14 @@ using Weir.Routing.Delivery.Writers.Searching;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>The search after a refusal of Loki.</summary>
-/// <remarks>Loki stores what it does not refuse, and tells of one kind of refusal only. So it is asked what it has.
-/// Stored entries are not sent again where that can be avoided: metric queries would count them twice.</remarks>
+/// <summary>Finds out which lines of a push Loki has stored, after it has rejected some of them.</summary>
+/// <remarks>Loki stores the lines that it does not reject, and reports only one kind of rejection, so this class
+/// queries it for the stored lines. It avoids resending stored entries, because metric queries would count them
+/// twice.</remarks>
 internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBackend loki, LateLines late)
     : EntrySearch(entries, port, loki.Memory)
 {
-    /// <summary>Streams of one push that get a request of their own at the stream limit.</summary>
+    /// <summary>The most streams of one push that get a request of their own at the stream limit.</summary>
     private const int AloneMax = 64;
 
     private int _alone;
@@ -93,13 +94,14 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         late.NoteProven(open);
     }
 
-    /// <summary>An ingester's error about one stream says nothing about the others, and hides their errors.</summary>
+    /// <summary>Queries the streams that a response did not name, because an ingester's error about one stream hides
+    /// the errors of the others.</summary>
     private async ValueTask VerifyOthersAsync(int[] others, CancellationToken cancel)
     {
         var lines = await LookUpAsync(others, cancel);
         late.NoteProven(lines.Present);
         late.NoteUnverified(lines.Unknown);
-        await SendAsync(Entries.ByStream(lines.Absent), isInDoubt: false, cancel); // to hear why
+        await SendAsync(Entries.ByStream(lines.Absent), isInDoubt: false, cancel); // to learn why they were rejected
     }
 
     private async ValueTask FindInvalidAsync(int[] part, Settlement settled, CancellationToken cancel)
@@ -112,7 +114,7 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         if (named.IsWhole)
         {
             // The text lists all invalid entries, but a stream that it does not name may still be blocked.
-            await SendAsync([lines.Absent], isInDoubt: false, cancel); // to hear why
+            await SendAsync([lines.Absent], isInDoubt: false, cancel); // to learn why they were rejected
             await ProveAsync(lines.Unknown, cancel);
             return;
         }
@@ -124,7 +126,8 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         Entries.Refuse(unasked, settled.Because(DropReason.PartlyStored));
     }
 
-    /// <summary>Settles streams that were sent at the stream limit: the endpoint has those that it knew.</summary>
+    /// <summary>Finds out which streams Loki has admitted at its stream limit, and rejects the others. It stores the
+    /// streams that it already knew.</summary>
     /// <param name="named">Entries of the stream that the answer names.</param>
     private async ValueTask FindAdmittedAsync(int[] part, int[] named, Settlement limit, CancellationToken cancel)
     {
@@ -138,8 +141,8 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         Entries.Refuse(left, limit.AsUnconfirmed());
     }
 
-    /// <summary>Gives each stream a request of its own, whose answer is about it alone.</summary>
-    /// <returns>The entries that no request was left for.</returns>
+    /// <summary>Sends each stream in a request of its own, so that the response is about that stream alone.</summary>
+    /// <returns>The entries that were not sent, because the limit on requests was reached.</returns>
     private async ValueTask<int[]> SendAloneAsync(int[] part, bool isInDoubt, CancellationToken cancel)
     {
         var left = new List<int[]>();
@@ -154,7 +157,8 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
             _alone++;
             await SendAsync([stream], isInDoubt, cancel);
             NoteActive(stream);
-            if (Entries.NotRefused(stream).Length == 0) Memory.TryStep(); // a stream that is taken costs only once
+            // Only a rejected stream uses up a step, because an accepted one needs its own request only once.
+            if (Entries.NotRefused(stream).Length == 0) Memory.TryStep();
         }
 
         return Join(left);

@@ -4,11 +4,11 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>What each answer of Loki's push API means: a table without state.</summary>
+/// <summary>Classifies the responses of Loki's push API. It has no state.</summary>
 /// <seealso href="docs/reference/answers.md"/>
 internal static class LokiAnswers
 {
-    /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
+    /// <param name="retryOnRateLimit">Whether a push is retried after status 429.</param>
     public static Decision Decide(in PushAnswer answer, bool retryOnRateLimit)
     {
         return AnswerTable.DecideCommon(answer) ?? answer.Status switch
@@ -22,7 +22,7 @@ internal static class LokiAnswers
             429 when AnswerText.IsStreamLimit(answer.Detail) =>
                 new Decision(Verdict.StreamLimit, DropReason.StreamLimitReached),
             429 => new Decision(retryOnRateLimit ? Verdict.Throttled : Verdict.Refused, DropReason.RateLimited),
-            // 401, 403, 404, 405, redirects, what a proxy says: nothing that the data is to blame for.
+            // 401, 403, 404, 405, redirects and proxy errors are not caused by the data.
             >= 300 and < 500 => new Decision(Verdict.Misconfigured),
             _ => new Decision(Verdict.Failed),
         };

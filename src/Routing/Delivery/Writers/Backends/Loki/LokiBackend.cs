@@ -46,7 +46,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         return [.. requests.Except(heavy), .. Compose(moved)];
     }
 
-    /// <remarks>An outage makes fresh lines late, and a complaint about a rate makes streams fast.</remarks>
+    /// <remarks>A request must be composed again if an outage has made its fresh lines late, or a rate limit response
+    /// has made streams fast.</remarks>
     public bool IsStale(PushRequest request)
     {
         var composed = (ComposedRequest)request;
@@ -141,7 +142,7 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         foreach (var request in requests)
         {
             var isLate = request.Own?.IsLate == true;
-            // An entry that is almost late now is still inside Loki's window then.
+            // Half the threshold, so that an entry that is almost late now is still inside Loki's window at LateAt.
             request.LateAt = isLate ? null : now + Knowledge.LateAfter / 2;
             var isPaced = isPacing && request.Own?.IsFast == true;
             var isSmall = isLate && request.OwnBytes < RequestComposer.LargeBytesMin;
@@ -173,7 +174,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
         var body = PushBody.Join(request.Fragments, isInDoubt: false) with { Places = entries.All };
         var missing = await Lookup.FindMissingAsync(body, cancel);
-        // The last shard was stored. An endpoint that shows none of the lines is slow to show new ones.
+        // The response proves that the last shard was stored. So if no line is found, the endpoint is only slow to show
+        // new lines.
         if (missing is null || missing.Length == entries.Count) return null;
         if (missing.Length == 0) return Conclusion.Stored;
 

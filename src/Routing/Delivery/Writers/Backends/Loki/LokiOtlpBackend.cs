@@ -138,6 +138,7 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
         return entries is not null && OtlpStreams.TryDescribe(entries, Now) ? entries : null;
     }
 
-    /// <param name="Suspects">Records that Loki may have, unless they are absent.</param>
+    /// <param name="Suspects">Records that Loki may or may not have stored. Those that are also in <c>Absent</c> are
+    /// certainly not stored.</param>
     private sealed record RejectedRecords(int[] Absent, int[] Suspects);
 }

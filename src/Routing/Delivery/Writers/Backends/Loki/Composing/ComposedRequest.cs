@@ -13,20 +13,21 @@ internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<Pu
 
     public override bool IsRepeatHarmful => Own?.IsLate == true;
 
-    /// <summary>The late or fast stream that is its only element; null for a shared request.</summary>
+    /// <summary>The late or fast stream that is the request's only element; null for a shared request.</summary>
     public PushedStream? Own { get; init; }
 
-    /// <summary>The part of <see cref="Own"/> that it carries.</summary>
+    /// <summary>The bytes of <see cref="Own"/> that this request carries.</summary>
     public int OwnBytes { get; init; }
 
-    /// <summary>When its entries that were fresh at its composition become late; null if that does not matter.
-    /// </summary>
+    /// <summary>When the entries that were fresh when the request was composed become late; null if that does not
+    /// matter.</summary>
     public DateTimeOffset? LateAt { get; set; }
 
-    /// <summary><see cref="EndpointKnowledge.RateLimits"/> at its composition; null if it is paced already.</summary>
+    /// <summary>The value of <see cref="EndpointKnowledge.RateLimits"/> when the request was composed; null if a new
+    /// rate limit would not change the request.</summary>
     public int? RateLimits { get; set; }
 
-    /// <summary>Null until it is counted against the limits of its streams.</summary>
+    /// <summary>When the request may be sent. Null until it is counted against the limits of its streams.</summary>
     public Departure? Departure { get; set; }
 
     public int GetBytes(PushedStream stream) => Own is null ? stream.Bytes : OwnBytes;

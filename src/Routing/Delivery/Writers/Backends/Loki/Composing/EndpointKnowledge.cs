@@ -2,7 +2,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>When a request may be sent, and what its answer will be worth.</summary>
+/// <summary>When a request may be sent, and whether its response can be trusted.</summary>
 /// <param name="ProofWait">The part of <paramref name="Wait"/> that only keeps a late stream unsharded.</param>
 /// <param name="MayHideError">Loki may shard the stream, and report the error of the last shard only.</param>
 internal sealed record Departure(TimeSpan Wait, TimeSpan ProofWait, bool MayHideError)
@@ -16,7 +16,7 @@ internal sealed record Departure(TimeSpan Wait, TimeSpan ProofWait, bool MayHide
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal sealed class EndpointKnowledge(TimeProvider time)
 {
-    /// <summary>Ten times what Loki allows a tenant by default.</summary>
+    /// <summary>The most streams that are tracked: ten times what Loki allows a tenant by default.</summary>
     public const int StreamsMax = 50_000;
 
     // Durations are seconds. Loki forgets an idle stream after 30 minutes.
@@ -28,7 +28,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     private const double SteadyAfter = 10;
     private const double LagTolerance = 4;
 
-    /// <summary>A stream that would have to wait longer is sharded already.</summary>
+    /// <summary>The longest wait, in seconds, to keep a stream unsharded. A stream that would have to wait longer is
+    /// sharded already.</summary>
     private const double ProofWaitMax = 2;
 
     // A lag this close to Loki's window is rejected only now and then, so it takes longer to trust.
@@ -47,7 +48,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     private volatile int _rateLimits;
     private volatile bool _reportsEveryError;
 
-    /// <summary>The endpoint is a Weir node, whose answer covers the whole push.</summary>
+    /// <summary>Whether the endpoint is a Weir node, whose response covers the whole push.</summary>
     public bool ReportsEveryError
     {
         get => _reportsEveryError;
@@ -57,7 +58,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     /// <summary>How often Loki has rejected a stream for its rate.</summary>
     public int RateLimits => _rateLimits;
 
-    /// <summary>Loki has rejected a late or fast stream within the last hour.</summary>
+    /// <summary>Whether Loki has rejected a late or fast stream within the last hour.</summary>
     public bool HasRejections
     {
         get
@@ -66,7 +67,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>How far an entry may be behind before it is at risk.</summary>
+    /// <summary>How old an entry may be before it counts as late, so that Loki may reject it.</summary>
     public TimeSpan LateAfter
     {
         get
@@ -75,7 +76,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Loki has named its rate limit for a stream within the last hour, so fast streams are paced.</summary>
+    /// <summary>Whether Loki has reported its per-stream rate limit within the last hour, so that fast streams are
+    /// paced.</summary>
     public bool IsPacing
     {
         get
@@ -84,7 +86,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>The age from which Loki rejects entries: its default, or what it has named last.</summary>
+    /// <summary>The age from which Loki rejects entries: its default, or the limit in its latest rejection.</summary>
     public TimeSpan AgeMax
     {
         get
@@ -100,7 +102,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
 
     private double Now => time.GetElapsedTime(_createdAt).TotalSeconds;
 
-    /// <summary>Sets the risks of the streams of a push.</summary>
+    /// <summary>Marks the streams of a push as new, fast or recently rejected, and sets their threshold for late
+    /// entries.</summary>
     public void Assess(IReadOnlyList<PushedStream> streams)
     {
         var clock = UnixNanoseconds.Of(time.GetUtcNow());
@@ -122,9 +125,9 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Whether a late stream needs a proof in this push. One that is always equally late, as with a wrong time
-    /// zone, is due once a minute: Loki's window only moves forward, so two proofs vouch for the lines between them.
-    /// </summary>
+    /// <summary>Whether a late stream needs its own request in this push, to prove that Loki accepts it. A stream with
+    /// a constant lag, as with a wrong time zone, needs one only once a minute: Loki's window only moves forward, so
+    /// two proofs vouch for the lines between them.</summary>
     public bool IsDue(PushedStream stream)
     {
         lock (_gate)
@@ -139,14 +142,14 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <returns>The hours for which the stream has asked for a time shard, including these.</returns>
+    /// <returns>The total number of hours for which the stream has needed a time shard, including these.</returns>
     public int AddShardedHours(int stream, int hours)
     {
         lock (_gate) return GetState(stream, Now).ShardedHours += hours;
     }
 
     /// <summary>The size of the requests into which a stream at risk is cut.</summary>
-    /// <param name="mayWait">The budget allows waits that keep a late stream unsharded.</param>
+    /// <param name="mayWait">Whether the lane's budget allows waits that keep a late stream unsharded.</param>
     public int GetPieceBytes(PushedStream stream, bool mayWait)
     {
         lock (_gate)
@@ -174,8 +177,9 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Loki has decided about a request.</summary>
-    /// <returns>Earlier lines for which nothing vouches any more, because their stream was rejected since.</returns>
+    /// <summary>Updates the state of a request's streams after Loki has accepted or rejected it.</summary>
+    /// <returns>The number of earlier lines that can no longer be proven, because their stream was rejected
+    /// since.</returns>
     public int NoteAnswered(ComposedRequest request, bool isAccepted)
     {
         lock (_gate)
@@ -206,8 +210,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Loki has rejected entries of a stream as too far behind.</summary>
-    /// <param name="oldestAccepted">The limit that Loki has named.</param>
+    /// <summary>Records that Loki has rejected entries of a stream as too far behind.</summary>
+    /// <param name="oldestAccepted">The oldest acceptable timestamp, from Loki's response.</param>
     public void NoteTooFarBehind(int stream, long oldestAccepted)
     {
         // A lower max_chunk_age, or another sender whose clock is ahead, makes younger entries late.
@@ -220,9 +224,9 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Loki has rejected entries of a stream for its rate.</summary>
+    /// <summary>Records that Loki has rejected entries of a stream because of its rate.</summary>
     /// <param name="streams">The hashes that the stream can have, because Loki adds labels to its name.</param>
-    /// <param name="rate">The limit that Loki has named, in bytes per second; null if a query found the loss.</param>
+    /// <param name="rate">The limit from Loki's response, in bytes per second; null if a query found the loss.</param>
     public void NoteRateLimit(IEnumerable<int> streams, double? rate)
     {
         lock (_gate)
@@ -266,7 +270,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
 
     private double GetRate(double now) => IsNamed(now) ? _namedRate : LokiLimits.StreamRate;
 
-    /// <summary>Loki does not name its burst, so only one second of a named rate is assumed.</summary>
+    /// <summary>Loki does not report its burst, so once it has reported a rate, only one second of that rate is
+    /// assumed.</summary>
     private double GetBurst(double now) => IsNamed(now) ? _namedRate : LokiLimits.StreamBurst;
 
     private double GetLag(long timestamp) =>

@@ -7,19 +7,19 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 /// <summary>Consecutive entries of one stream element and one origin, in ascending time. Requests are composed of runs,
 /// so that nothing is allocated per line.</summary>
 /// <param name="request">The decoded fragment, which a <see cref="FragmentCutter"/> owns.</param>
-/// <param name="start">Of the first entry's content, after its tag and length.</param>
+/// <param name="start">The offset of the first entry's content, after its tag and length.</param>
 internal sealed class EntryRun(byte[] request, int start, int firstLength)
 {
     private int _end = start + firstLength;
 
     public required ReadOnlyMemory<byte> Labels { get; set; }
 
-    /// <summary>The hash of the labels that it was read with.</summary>
+    /// <summary>The hash of the stream's original labels.</summary>
     public required int Stream { get; init; }
 
     public required Fragment Origin { get; init; }
 
-    /// <summary>The place of its first entry in the origin.</summary>
+    /// <summary>The index of the run's first entry in <see cref="Origin"/>.</summary>
     public required int First { get; init; }
 
     public required long Oldest { get; init; }
@@ -49,7 +49,7 @@ internal sealed class EntryRun(byte[] request, int start, int firstLength)
         return true;
     }
 
-    /// <returns><see cref="Bytes"/>.</returns>
+    /// <returns>The number of bytes written, which is <see cref="Bytes"/>.</returns>
     public int Write(Span<byte> destination)
     {
         var first = FieldWriter.Write(destination, PushRequestWriter.EntriesField, request.AsSpan(start, firstLength));

@@ -11,13 +11,14 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 /// it is disposed.</summary>
 internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
 {
-    /// <summary>The precision with which a stream is cut into requests.</summary>
+    /// <summary>The maximum size of a run, which is the granularity with which a stream is cut into requests.</summary>
     private const int RunBytesMax = 8 * 1024;
 
     private readonly Dictionary<Fragment, byte[]> _requests = [];
     private readonly HashSet<Fragment> _sections = [];
 
-    /// <summary>Decodes the fragment only if its builder has not left the list.</summary>
+    /// <summary>Returns the stream elements of a fragment. It decodes the fragment only if the list is not
+    /// cached.</summary>
     /// <exception cref="InvalidDataException">The fragment is malformed.</exception>
     public StreamElement[] GetElements(Fragment fragment) =>
         fragment.Elements ??= StreamElement.List(Decode(fragment).AsSpan(0, fragment.Facts.UncompressedLength));
@@ -30,7 +31,8 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     public List<EntryRun> ReadEntries(IEnumerable<Fragment> fragments) =>
         [.. fragments.SelectMany(fragment => Read(fragment, runBytesMax: 0))];
 
-    /// <summary>Makes a fragment of each section, without decoding. They are released unless they are kept.</summary>
+    /// <summary>Creates one fragment for each section, without decoding. They are released with the cutter, unless they
+    /// are passed to <see cref="Keep"/>.</summary>
     public List<Fragment> SplitSections(Fragment fragment)
     {
         if (fragment.Sections.Length == 0) return [fragment];
@@ -57,12 +59,14 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
         return parts;
     }
 
-    /// <summary>The caller takes over the sections among these fragments.</summary>
+    /// <summary>Transfers the ownership of the sections among these fragments to the caller.</summary>
     public void Keep(List<Fragment> fragments) => _sections.ExceptWith(fragments);
 
-    /// <summary>Consecutive runs with equal labels become one element.</summary>
-    /// <param name="runs">At least one.</param>
-    /// <param name="isKept">It may wait long among many others, so it takes no oversized buffer of the pool.</param>
+    /// <summary>Encodes runs into a new fragment. Consecutive runs with equal labels become one stream
+    /// element.</summary>
+    /// <param name="runs">The runs; must not be empty.</param>
+    /// <param name="isKept">If true, the fragment gets an array of its exact size instead of a larger pooled one,
+    /// because it may wait long among many others.</param>
     public ComposedFragment Write(List<EntryRun> runs, bool isKept = false)
     {
         var bytesMax = runs.Sum(run => PushRequestWriter.StreamBytes(run.Labels.Length, run.Bytes));

@@ -14,15 +14,17 @@ internal static class LokiLimits
     /// that was quiet can send this much at once.</summary>
     public const int UnshardedBurst = 1_300_000;
 
-    /// <summary>Bytes per second at which a stream stays unsharded, in requests of <see cref="PieceBytes"/>.</summary>
+    /// <summary>The rate in bytes per second at which a stream stays unsharded, if it is sent in requests of
+    /// <see cref="PieceBytes"/>.</summary>
     public const double UnshardedRate = 900_000;
 
     public const int PieceBytes = 256 * 1024;
 
-    /// <summary>An ingester accepts entries up to an hour behind the newest of their stream.</summary>
+    /// <summary>Entries older than this count as late. An ingester accepts entries up to an hour behind the newest of
+    /// their stream.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(30);
 
-    /// <summary><c>reject_old_samples_max_age</c>.</summary>
+    /// <summary>The default of <c>reject_old_samples_max_age</c>.</summary>
     public static readonly TimeSpan AgeMax = TimeSpan.FromDays(7);
 
     /// <summary>Half of <c>max_chunk_age</c>: how far an entry may be behind the newest of its stream.</summary>

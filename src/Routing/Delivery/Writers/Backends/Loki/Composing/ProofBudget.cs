@@ -6,7 +6,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 /// double it, whichever is more. Both limits have a margin.</summary>
 internal sealed class ProofBudget(TimeProvider time)
 {
-    /// <summary>Of the time since the catch-up began.</summary>
+    /// <summary>The share of the time since the catch-up began that may be spent waiting.</summary>
     private const double Share = 0.45;
 
     private static readonly TimeSpan Allowance = TimeSpan.FromSeconds(25);
@@ -16,16 +16,17 @@ internal sealed class ProofBudget(TimeProvider time)
 
     public bool MayWait => Left > TimeSpan.Zero;
 
-    /// <summary>Negative after a wait that took more than was left.</summary>
+    /// <summary>The remaining time to wait. It is negative after a wait that took more than was left.</summary>
     private TimeSpan Left => IsRested ? Allowance : (Earned > Allowance ? Earned : Allowance) - _spent;
 
     private TimeSpan Earned => time.GetElapsedTime(_beganAt) * Share;
 
-    /// <summary>The next proof begins a new catch-up, so a quiet day earns no more than the allowance.</summary>
+    /// <summary>Whether the next proof begins a new catch-up, so that a quiet day earns no more than the
+    /// allowance.</summary>
     private bool IsRested => _spent == TimeSpan.Zero || Earned - _spent >= Allowance;
 
-    /// <summary>Gives requests that are sent together their departure, and pays for their wait.</summary>
-    /// <returns>That wait.</returns>
+    /// <summary>Schedules requests that are sent together, and deducts their wait from the budget.</summary>
+    /// <returns>The time to wait before sending them.</returns>
     public TimeSpan Reserve(IReadOnlyList<PushPart> parts, EndpointKnowledge knowledge)
     {
         var wait = TimeSpan.Zero;

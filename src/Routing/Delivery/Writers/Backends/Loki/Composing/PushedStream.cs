@@ -8,12 +8,13 @@ internal sealed class PushedStream(int hash)
 
     public int Bytes { get; set; }
 
-    /// <summary>Counted only where timestamps are read.</summary>
+    /// <summary>The number of lines. They are counted only if their timestamps are read.</summary>
     public int Lines { get; private set; }
 
     public int Elements { get; set; }
 
-    /// <summary>Timestamps are read only from fragments that can contain late or future entries.</summary>
+    /// <summary>The oldest timestamp. Timestamps are read only from pushes that can contain late or future
+    /// entries.</summary>
     public long Oldest { get; private set; } = long.MaxValue;
 
     /// <inheritdoc cref="Oldest"/>
@@ -22,21 +23,22 @@ internal sealed class PushedStream(int hash)
     /// <summary>How far an entry is behind an earlier entry of the push at most, in nanoseconds.</summary>
     public double Disorder { get; private set; }
 
-    /// <summary>Loki may have to create it, and refuses that at the tenant's stream limit.</summary>
+    /// <summary>Whether Loki may have to create the stream, which it rejects at the tenant's stream limit.</summary>
     public bool IsNew { get; set; }
 
-    /// <summary>It may exceed Loki's rate limit for one stream.</summary>
+    /// <summary>Whether the stream may exceed Loki's per-stream rate limit.</summary>
     public bool IsFast { get; set; }
 
-    /// <summary>Loki may reject older entries as too far behind.</summary>
+    /// <summary>The timestamp before which Loki may reject entries as too far behind.</summary>
     public long LateBefore { get; set; }
 
     public bool IsLate => Oldest < LateBefore;
 
-    /// <summary>Loki has rejected entries of it lately, so it is proven whatever that costs.</summary>
+    /// <summary>Whether Loki has recently rejected entries of the stream. Its delivery is then proven, whatever that
+    /// costs.</summary>
     public bool WasRejected { get; set; }
 
-    /// <summary>Includes the next entries of the push.</summary>
+    /// <summary>Adds the time range and line count of the stream's next entries in the push.</summary>
     public void AddTimes(long oldest, long newest, int lines)
     {
         Lines += lines;

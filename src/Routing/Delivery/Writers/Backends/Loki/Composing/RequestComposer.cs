@@ -6,15 +6,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>What a composition depends on.</summary>
-/// <param name="NeedsProof">Otherwise late and fast streams share the request of the others.</param>
+/// <summary>The inputs that decide how a push is divided into requests.</summary>
+/// <param name="NeedsProof">Whether late and fast streams get their own requests. Otherwise they share the request of
+/// the others.</param>
 /// <param name="MayWait">A late stream may be paced to keep it unsharded.</param>
 internal sealed record CompositionRules(
     EndpointSettings Endpoint, EndpointKnowledge Knowledge, DateTimeOffset Now, bool NeedsProof, bool MayWait);
 
-/// <summary>Turns the fragments of one push into requests whose answers prove something. Loki reports only the error of
-/// the last stream element. So a late or fast stream gets its own request, as one element. The other streams share a
-/// request that ends with the new ones, or else with the largest. No I/O.</summary>
+/// <summary>Divides the fragments of one push into requests whose responses prove delivery. Loki reports only the error
+/// of the last stream element, so a late or fast stream gets its own request, as one element. The other streams share a
+/// request that ends with the new streams, or else with the largest. It does no I/O.</summary>
 /// <remarks>A fragment is encoded again only if a stream has to leave it, and has no section of its own.</remarks>
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal sealed class RequestComposer
@@ -22,7 +23,8 @@ internal sealed class RequestComposer
     /// <summary>A stream with fewer bytes in a push is below any rate limit in real use.</summary>
     public const int LargeBytesMin = 16 * 1024;
 
-    /// <summary>Clocks, and the lines of one source, differ by less. Nanoseconds.</summary>
+    /// <summary>The usual difference between clocks, and between the lines of one source, is below this many
+    /// nanoseconds.</summary>
     private const long Skew = 60 * UnixNanoseconds.PerSecond;
 
     /// <summary>Entries this close to the age limit can pass it before they are sent. Nanoseconds.</summary>
@@ -64,7 +66,8 @@ internal sealed class RequestComposer
             // The endpoint will reject it.
         }
 
-        // A fragment is malformed, or is not what its host has declared. Sent alone, it cannot harm the others.
+        // A fragment is malformed, or does not match its declared counts. Send each fragment alone, so that it cannot
+        // harm the others.
         return fragments.ConvertAll(fragment => new ComposedRequest([fragment], []));
     }
 
@@ -111,7 +114,8 @@ internal sealed class RequestComposer
         }
     }
 
-    /// <summary>Leaves an ordinary push as it is. In others, a stream that has a section needs no decoding.</summary>
+    /// <summary>Splits fragments into their sections and reads their timestamps, if a stream may be at risk. An
+    /// ordinary push stays unchanged.</summary>
     private void PrepareProof(long now)
     {
         var isFresh = _fragments.TrueForAll(fragment => IsFresh(fragment, now));
@@ -149,13 +153,13 @@ internal sealed class RequestComposer
     private List<PushedStream> ChooseOwn()
     {
         var own = _streams.FindAll(stream => stream.IsFast || (stream.IsLate && _knowledge.IsDue(stream)));
-        // A stream that is left alone has its own request at no cost.
+        // If only one stream is left, it has its own request at no extra cost.
         if (own.Count == _streams.Count - 1) own.AddRange([.. _streams.Except(own).Where(stream => stream.IsLate)]);
         return own;
     }
 
-    /// <summary>A rate limit below Loki's default shows only if a large stream is the last element, in one piece.
-    /// </summary>
+    /// <summary>Returns the largest stream if it has to be moved to the end. A rate limit below Loki's default is
+    /// reported only if a large stream is the last element, in one piece.</summary>
     private PushedStream? FindMisplacedLargest(List<PushedStream> shared)
     {
         var largest = shared.MaxBy(stream => stream.Bytes);
@@ -181,7 +185,8 @@ internal sealed class RequestComposer
         return new ComposedRequest(fragments, shared);
     }
 
-    /// <summary>The streams take turns, so that neighbouring requests can be sent at the same time.</summary>
+    /// <summary>Adds the requests of the streams at risk. The streams take turns, so that neighbouring requests can be
+    /// sent at the same time.</summary>
     private void AddOwnRequests(List<ComposedRequest> requests, List<PushedStream> own)
     {
         var endpoint = _rules.Endpoint;
@@ -207,7 +212,8 @@ internal sealed class RequestComposer
     private Fragment? FindWhole(PushedStream stream) => stream.Elements > 1 ? null
         : _fragments.Find(fragment => fragment.Elements is [var only] && only.Stream == stream.Hash);
 
-    /// <summary>Hosts or replicas that share a stream would push each other's entries out of Loki's window.</summary>
+    /// <summary>Whether a late stream must be sorted. Otherwise hosts or replicas that share it would push each other's
+    /// entries out of Loki's window.</summary>
     private bool NeedsSorting(PushedStream stream) =>
         stream.IsLate && (stream.Disorder > Skew || GetAgeGroup(stream.Oldest) != GetAgeGroup(stream.Newest));
 

@@ -6,11 +6,12 @@ internal sealed class StreamPace(double limit)
 {
     private const double StartShare = 0.9;
 
-    // Per second of sending. Each complaint halves it, so that a limit that stays is seldom hit again.
+    // The growth per second of sending. Each rejection halves it, so that a fixed limit is seldom hit again.
     private const double GrowthMax = 0.1;
     private const double GrowthMin = 0.001;
 
-    /// <summary>Seconds for one request, so that a tiny limit does not stop the lane for hours.</summary>
+    /// <summary>The longest interval between two requests, in seconds, so that a tiny limit does not stop the lane for
+    /// hours.</summary>
     private const double IntervalMax = 10;
 
     private double _growth = GrowthMax;
@@ -26,7 +27,7 @@ internal sealed class StreamPace(double limit)
     {
         var wait = Math.Max(_nextAt - now, 0);
         _nextAt = now + wait + Math.Min(bytes / Rate, IntervalMax);
-        // Only a pace that holds the stream back has been tested.
+        // Raise the rate only if it has delayed the stream, because only then has it been tested.
         if (wait > 0) Rate += _growth * bytes;
         return wait;
     }

@@ -21,23 +21,25 @@ internal sealed class StreamState
 
     public double ProvenAt { get; set; } = Never;
 
-    /// <summary>Late lines that were accepted in shared requests since then. The next proof vouches for them.</summary>
+    /// <summary>Late lines that were accepted in shared requests since <see cref="ProvenAt"/>. The next proof vouches
+    /// for them.</summary>
     public int UnprovenLines { get; set; }
 
-    /// <summary>Hours for which it has got a time shard.</summary>
+    /// <summary>The number of hours for which the stream has needed a time shard.</summary>
     public int ShardedHours { get; set; }
 
     public double RejectedAt { get; set; } = Never;
 
-    /// <summary>The newest timestamp that was read from its accepted pushes.</summary>
+    /// <summary>The newest timestamp that was read from the stream's accepted pushes.</summary>
     public long Newest { get; set; }
 
-    /// <summary>Seconds that its entries have been behind the clock since <see cref="LaggingSince"/>.</summary>
+    /// <summary>Seconds that the stream's entries have been behind the clock since
+    /// <see cref="LaggingSince"/>.</summary>
     public double Lag { get; set; }
 
     public double LaggingSince { get; set; }
 
-    /// <summary>Null until it is fast at an endpoint that has named its limit.</summary>
+    /// <summary>Null until the stream is fast at an endpoint that has reported its rate limit.</summary>
     public StreamPace? Pace { get; set; }
 
     /// <summary>Bytes above Loki's rate limit for a stream: the used part of the burst.</summary>
@@ -46,7 +48,7 @@ internal sealed class StreamState
     /// <summary>Bytes above <see cref="LokiLimits.UnshardedRate"/>.</summary>
     public double ShardBytes { get; private set; }
 
-    /// <summary>Bytes since it was last quiet.</summary>
+    /// <summary>Bytes sent since the stream was last quiet.</summary>
     public double BusyBytes { get; private set; }
 
     public void Drain(double now, double streamRate)
@@ -62,13 +64,14 @@ internal sealed class StreamState
     public void Add(int bytes, double streamBurst)
     {
         SentAt = _drainedAt;
-        // More than a burst is kept, so that a stream above the limit stays fast between its requests.
+        // Keep up to two bursts, so that a stream above the limit still counts as fast between its requests.
         BurstBytes = Math.Min(BurstBytes + bytes, 2 * streamBurst);
         ShardBytes = Math.Min(ShardBytes + bytes, ShardBytesMax);
         BusyBytes = Math.Min(BusyBytes + bytes, 2 * LokiLimits.UnshardedBurst);
     }
 
-    /// <summary>A request that was retried has drained from the buckets before Loki measured it.</summary>
+    /// <summary>Counts a request again when it is answered, because after retries it has drained from the buckets
+    /// before Loki measured it.</summary>
     public void NoteArrived(int bytes)
     {
         ShardBytes = Math.Max(ShardBytes, bytes);

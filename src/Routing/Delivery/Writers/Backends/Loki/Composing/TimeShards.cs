@@ -20,7 +20,8 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
 
     private const int Day = 24 * Hour;
 
-    /// <summary>Hours of a stream that get their own shards at once.</summary>
+    /// <summary>The number of a stream's hours that get hourly shards. Beyond it, daily shards are tried
+    /// first.</summary>
     private const int FirstHoursMax = 4;
 
     private const string Prefix = "{__time_shard__=\"";
@@ -30,7 +31,7 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
         && stream[Prefix.Length..].Split('_', '"') is [var start, var end, ..]
         && !(long.TryParse(start, out var from) && long.TryParse(end, out var to) && to - from > Hour);
 
-    /// <summary>Moves entries that Loki has rejected.</summary>
+    /// <summary>Returns a copy of rejected entries with a time shard label.</summary>
     public ComposedFragment MoveRejected(Fragment rejected)
     {
         using var cutter = new FragmentCutter(encoders);
@@ -55,7 +56,7 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
         return cutter.Write(entries, isKept: true);
     }
 
-    /// <summary>A dead letter has the original labels.</summary>
+    /// <summary>Removes the time shard label, so that a dead letter has the original labels.</summary>
     public RejectedEntries RemoveLabel(RejectedEntries letter)
     {
         using var cutter = new FragmentCutter(encoders);

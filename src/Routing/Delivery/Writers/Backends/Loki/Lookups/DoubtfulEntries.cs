@@ -10,7 +10,7 @@ using Weir.Routing.Delivery.Writers.Bodies;
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 
 /// <summary>The entries of a push whose outcome is unknown, and which of them were found at the endpoint.</summary>
-/// <remarks>Two entries that are the same in stream, timestamp, line and metadata are one: Loki keeps one of
+/// <remarks>Entries with the same stream, timestamp, line and metadata count as one, because Loki keeps only one of
 /// them.</remarks>
 internal sealed class DoubtfulEntries
 {
@@ -31,7 +31,7 @@ internal sealed class DoubtfulEntries
     public int Found { get; private set; }
 
     /// <summary>Decodes a push.</summary>
-    /// <returns>False when it is damaged, or a stream's name is none that a query could ask for.</returns>
+    /// <returns>False if the push is damaged, or has a stream whose labels cannot be queried.</returns>
     public static bool TryRead(PushBody body, out DoubtfulEntries entries)
     {
         var block = new byte[body.Bytes];
@@ -47,9 +47,10 @@ internal sealed class DoubtfulEntries
             && length == entries._request.Length && entries.TryIndex();
     }
 
-    /// <summary>Marks what is the same as an entry that the endpoint has.</summary>
-    /// <param name="stream">Of <see cref="Streams"/>.</param>
-    /// <param name="mayHaveMore">Metadata beyond ours is Loki's own; if not, such an entry is another one.</param>
+    /// <summary>Marks the entries that equal a stored entry as found.</summary>
+    /// <param name="stream">One of <see cref="Streams"/>.</param>
+    /// <param name="mayHaveMore">If true, additional metadata of the stored entry is assumed to be added by Loki.
+    /// Otherwise it makes the entry a different one.</param>
     public void Mark(DoubtfulStream stream, StoredEntry stored, bool mayHaveMore)
     {
         var line = Encoding.UTF8.GetBytes(stored.Line);
@@ -65,7 +66,7 @@ internal sealed class DoubtfulEntries
         }
     }
 
-    /// <summary>A push of only what was not found; there must be some.</summary>
+    /// <summary>Encodes a push of the entries that were not found. There must be at least one.</summary>
     public PushBody Missing(SnappyEncoders encoders)
     {
         var part = new byte[_request.Length];
@@ -86,7 +87,7 @@ internal sealed class DoubtfulEntries
         var metadata = new MetadataReader(content);
         while (metadata.Read())
         {
-            // Loki drops what is empty, and rewrites names that are none.
+            // Loki drops metadata with an empty value, and rewrites invalid names.
             if (metadata.Value.IsEmpty || !LabelText.IsName(metadata.Name)) continue;
             var name = Encoding.UTF8.GetString(metadata.Name);
             if (stream.Labels.ContainsKey(name)) continue;
