@@ -8,7 +8,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>Drops the backlog of a lane, because an operator said so.</summary>
+/// <summary>Discards the backlog of a lane at an operator's request.</summary>
 internal sealed class LaneDiscarder(Lane lane, WriterContext context)
     : LaneRunner("discarder", lane, endpoint: null, LineBytesMax, context)
 {
@@ -18,7 +18,7 @@ internal sealed class LaneDiscarder(Lane lane, WriterContext context)
     private readonly WriterContext _context = context;
     private long _entries;
 
-    /// <summary>Those dropped.</summary>
+    /// <summary>The number of entries discarded so far.</summary>
     public long Entries => Volatile.Read(ref _entries);
 
     protected override ValueTask DeliverAsync(CancellationToken cancel)
@@ -28,7 +28,8 @@ internal sealed class LaneDiscarder(Lane lane, WriterContext context)
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>The entries that an interrupted push has delivered stay delivered.</summary>
+    /// <summary>Creates the acknowledgement that discards a fragment. Entries that an interrupted push has delivered
+    /// still count as delivered.</summary>
     private Acknowledgement Discard(Fragment fragment)
     {
         var key = _lane.Key;

@@ -11,10 +11,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>Empties the lane of a backend that is gone: it splits what waits over the present backends, and has a
-/// writer push each share.</summary>
+/// <summary>Empties the lane of a removed load balancing backend: it splits the backlog among the current backends, and
+/// has a lane writer push each share.</summary>
 /// <remarks>Nothing is stored again, so it works with a full spool, and the ledger counts each record once.</remarks>
-/// <param name="settings">Of a destination with a router.</param>
+/// <param name="settings">The settings of a destination that has a router.</param>
 /// <seealso href="docs/decisions/0064-load-balancing.md"/>
 internal sealed class LaneMover(
     ILaneQueue lane, DestinationSettings settings, WriterContext context, TenantGates tenants, Random random)
@@ -26,10 +26,10 @@ internal sealed class LaneMover(
     private readonly WriterContext _context = context;
     private readonly ChangeSignal _changed = new();
     private readonly Lock _gate = new();
-    private DestinationSettings _settings = settings; // under the lock, as the next field
+    private DestinationSettings _settings = settings; // guarded by the lock, like the next field
     private Push[] _pushes = [];
 
-    /// <summary>It is in trouble while one of its writers is.</summary>
+    /// <summary>The lane's status, which shows the failure of any of its writers.</summary>
     public override LaneStatus Status
     {
         get
@@ -45,8 +45,8 @@ internal sealed class LaneMover(
 
     public override bool IsDraining => base.IsDraining && FindTrouble() is null;
 
-    /// <summary>Takes over other backends. Only the pushes to those that are gone end, so no other one gets its share
-    /// twice.</summary>
+    /// <summary>Applies a new set of backends. Only the pushes to removed backends are cancelled, so that no other
+    /// backend gets its share twice.</summary>
     public void Follow(DestinationSettings next)
     {
         Push[] pushes;
@@ -138,7 +138,7 @@ internal sealed class LaneMover(
 
     private List<(int Backend, Fragment Part)> Split(Fragment fragment, DestinationSettings current)
     {
-        // A damaged one stays whole. The writer of any backend makes a dead letter of it.
+        // A damaged fragment is not split. The first backend's writer turns it into a dead letter.
         if (!PushBody.IsWhole(fragment)) return [(0, fragment)];
         var signal = OtlpSignals.Of(FragmentKinds.Of(fragment.Key.Destination));
         var rented = ArrayPool<byte>.Shared.Rent(fragment.Facts.UncompressedLength);
@@ -160,6 +160,6 @@ internal sealed class LaneMover(
         }
     }
 
-    /// <param name="Gone">Cancelled when the backend is gone. It has no timer, so nobody has to dispose it.</param>
+    /// <param name="Gone">Cancelled when the backend is removed. It has no timer, so it need not be disposed.</param>
     private sealed record Push(BackendShare Share, LaneWriter Writer, CancellationTokenSource Gone);
 }

@@ -10,12 +10,12 @@ namespace Weir.Routing.Delivery.Writers;
 /// <summary>Takes fragments from a lane until it is stopped. A writer pushes them to an endpoint, a forwarder hands
 /// them to the writers or the broker of a fleet.</summary>
 /// <remarks>After a fault it starts again with the fragments that were not acknowledged.</remarks>
-/// <param name="role">What it is, for the log.</param>
-/// <param name="endpoint">Null for a forwarder.</param>
+/// <param name="role">The kind of runner, for the log and the actor tree.</param>
+/// <param name="endpoint">The endpoint that the runner pushes to; null for a forwarder, mover or discarder.</param>
 internal abstract class LaneRunner(
     string role, ILaneQueue lane, EndpointSettings? endpoint, int lineBytesMax, WriterContext context)
 {
-    // When it waits longer than this, other lanes can use its memory.
+    // Before a wait of at least this length, the lane releases its memory for other lanes.
     private static readonly TimeSpan ReleaseAfter = TimeSpan.FromSeconds(1);
 
     private readonly string _id = LanePauses.IdOf(lane.Key);
@@ -24,10 +24,10 @@ internal abstract class LaneRunner(
 
     public virtual LaneStatus Status => Progress.Status();
 
-    /// <summary>Zero while it is not waiting to try again.</summary>
+    /// <summary>The time until the next retry; zero if none is planned.</summary>
     public TimeSpan UntilNextAttempt => Progress.UntilNextAttempt;
 
-    /// <summary>Whether fragments wait and it makes progress. A stop may wait for such a lane.</summary>
+    /// <summary>Whether the lane has a backlog and makes progress. A stop may wait for such a lane.</summary>
     public virtual bool IsDraining => !lane.IsEmpty && Progress.State is LaneState.Idle or LaneState.Sending;
 
     /// <summary>False only if it is known that no operator has paused the lane.</summary>
@@ -35,26 +35,27 @@ internal abstract class LaneRunner(
 
     protected LaneProgress Progress { get; } = new(lane, context.LaneEvents, context.Time);
 
-    /// <summary>How much it takes the next time; 0: one fragment.</summary>
+    /// <summary>The limit for the next take from the lane. With 0, one fragment is taken.</summary>
     protected TakeLimit NextTake { get; set; } = lineBytesMax;
 
     /// <summary>Fragments that were taken and are not acknowledged yet.</summary>
     protected List<Fragment> InFlight { get; } = [];
 
-    /// <summary>They may have been sent before, and the result is not known.</summary>
+    /// <summary>Whether the fragments in flight may have been sent before, with an unknown result.</summary>
     protected bool IsInDoubt { get; private set; }
 
-    /// <param name="parent">In the tree of actors.</param>
+    /// <param name="parent">The runner's parent in the actor tree.</param>
     public async Task RunAsync(Supervisor parent, CancellationToken cancel)
     {
-        await Task.Yield(); // whoever starts it may hold a lock
+        await Task.Yield(); // the caller may hold a lock
         var (destination, endpoint, tenant, _) = lane.Key;
         var name = $"{destination} {DisplayUrl.ShowEndpoint(endpoint)} {tenant}".TrimEnd();
         await parent.CreateChild(name, role, $"{destination} {role}")
             .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
     }
 
-    /// <summary>Takes the next fragments and delivers them. What is not acknowledged at its end goes back.</summary>
+    /// <summary>Takes the next fragments and delivers them. Fragments that are not acknowledged are returned to the
+    /// lane.</summary>
     public async ValueTask DeliverNextAsync(CancellationToken cancel)
     {
         try
@@ -73,7 +74,7 @@ internal abstract class LaneRunner(
     /// to take and deliver more.</summary>
     protected abstract ValueTask DeliverAsync(CancellationToken cancel);
 
-    /// <summary>Its loop has ended, by a stop or a fault. After a fault it starts again.</summary>
+    /// <summary>Called when the loop has ended, by a stop or a fault. After a fault the loop starts again.</summary>
     protected virtual void Stop()
     {
     }

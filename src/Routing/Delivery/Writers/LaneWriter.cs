@@ -89,9 +89,10 @@ internal sealed class LaneWriter : LaneRunner
         InFlight.Clear();
     }
 
-    /// <summary>The endpoint's warning ends when its URL is corrected, but the lines that it got stay in doubt.
-    /// </summary>
-    /// <param name="lines">Without those that the backend has reported.</param>
+    /// <summary>Counts lines that were sent to an unverified URL. The endpoint's warning ends when the URL is
+    /// corrected, but these lines stay in doubt.</summary>
+    /// <param name="lines">The number of lines, without those that the backend has already reported as
+    /// unverified.</param>
     private void NoteUnverified(long lines)
     {
         if (lines <= 0 || FragmentKinds.Of(_lane.Lane.Destination) != FragmentKind.LokiPush) return;

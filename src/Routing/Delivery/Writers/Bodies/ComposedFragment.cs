@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Writers.Bodies;
 
 /// <summary>Consecutive entries of one fragment of the queue.</summary>
-/// <param name="First">The place of the first entry in that fragment.</param>
+/// <param name="First">The index of the first entry in that fragment.</param>
 internal sealed record EntryOrigin(Fragment Fragment, int First, int Entries)
 {
     /// <summary>Appends entries, and extends the last origin if they follow it directly.</summary>
@@ -17,7 +17,8 @@ internal sealed record EntryOrigin(Fragment Fragment, int First, int Entries)
 }
 
 /// <summary>Entries of other fragments, encoded again for one request. It is never stored.</summary>
-/// <param name="origins">In the order of its entries. The ledger and the progress of a push refer to them.</param>
+/// <param name="origins">Where the entries came from, in their order. The ledger and the progress of a push refer to
+/// these origins.</param>
 internal sealed class ComposedFragment(FragmentFacts facts, ReadOnlyMemory<byte> body, List<EntryOrigin> origins)
     : Fragment(origins[0].Fragment.Key, [], facts, body)
 {
@@ -27,14 +28,14 @@ internal sealed class ComposedFragment(FragmentFacts facts, ReadOnlyMemory<byte>
         fragment is ComposedFragment composed ? composed.Origins : [new(fragment, 0, fragment.Facts.Entries)];
 }
 
-/// <summary>Tells the origin of each entry of a fragment, in order.</summary>
+/// <summary>Returns the origin of each entry of a fragment, in order.</summary>
 internal struct OriginReader(Fragment fragment)
 {
     private readonly List<EntryOrigin> _origins = ComposedFragment.ListOrigins(fragment);
     private int _index;
     private int _read;
 
-    /// <summary>The place in its origin of the entry that was read last.</summary>
+    /// <summary>The index, in its origin, of the entry that was read last.</summary>
     public readonly int Place => _origins[_index].First + _read - 1;
 
     public Fragment ReadNext()

@@ -9,7 +9,7 @@ internal static class PaddedPush
     /// <summary>More than a jumbo frame of 9,000 bytes.</summary>
     private const int PaddingBytes = 12 * 1024;
 
-    /// <summary>No wire has this field, so all servers skip it.</summary>
+    /// <summary>A field number that no supported protocol uses, so all servers skip it.</summary>
     private const int PaddingField = 2047;
 
     public static IReadOnlyList<ReadOnlyMemory<byte>> Pieces { get; } = [Encode()];

@@ -8,26 +8,26 @@ namespace Weir.Routing.Delivery.Writers.Bodies;
 /// same.</summary>
 internal sealed record PushBody(IReadOnlyList<ReadOnlyMemory<byte>> Pieces, FragmentFacts Facts)
 {
-    /// <summary>A valid request without entries, on every wire: a Snappy block of no bytes.</summary>
+    /// <summary>A valid request without entries in every protocol: an empty Snappy block.</summary>
     public static readonly PushBody Empty = new([new byte[1]], default);
 
-    /// <summary>An unfinished number, which is neither a Snappy block nor a protobuf message.</summary>
+    /// <summary>An incomplete varint, which is neither a Snappy block nor a protobuf message.</summary>
     private static readonly byte[] UnfinishedVarint = [0xff, 0xff, 0xff, 0xff];
 
-    /// <summary>A request that every receiver rejects, on every wire.</summary>
+    /// <summary>A request that every receiver rejects, in every protocol.</summary>
     public static readonly PushBody Undecodable = new([UnfinishedVarint], default) { Plain = [UnfinishedVarint] };
 
-    /// <summary>It only tests the endpoint.</summary>
+    /// <summary>Whether this body has no entries, and only tests the endpoint.</summary>
     public bool IsTest => ReferenceEquals(this, Empty) || ReferenceEquals(this, Undecodable);
 
-    /// <summary>It may have been sent before, and the result is not known.</summary>
+    /// <summary>Whether the body may have been sent before, with an unknown result.</summary>
     public bool IsInDoubt { get; init; }
 
-    /// <summary>The same before it was compressed; empty when it is not at hand.</summary>
+    /// <summary>The uncompressed pieces; empty if they are not available.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Plain { get; init; } = [];
 
-    /// <summary>Where its entries stand in the push that it was cut from, ascending; null when it was not cut.
-    /// </summary>
+    /// <summary>The indexes of its entries in the push that it was cut from, in ascending order; null if it was not
+    /// cut.</summary>
     public int[]? Places { get; init; }
 
     public bool CanBeSplit => (Places?.Length ?? Facts.Entries) > 1;
@@ -35,7 +35,7 @@ internal sealed record PushBody(IReadOnlyList<ReadOnlyMemory<byte>> Pieces, Frag
     public int Bytes => Pieces.Sum(piece => piece.Length);
 
     /// <summary>Joins fragments into one body. Nothing is decompressed or copied.</summary>
-    /// <param name="fragments">At least one, each with a body that <see cref="IsWhole"/> accepts.</param>
+    /// <param name="fragments">One or more fragments, each of which passes <see cref="IsWhole"/>.</param>
     public static PushBody Join(IReadOnlyList<Fragment> fragments, bool isInDoubt)
     {
         var facts = fragments[0].Facts;
@@ -65,7 +65,7 @@ internal sealed record PushBody(IReadOnlyList<ReadOnlyMemory<byte>> Pieces, Frag
         SnappyJoiner.TryGetBody(fragment.Body.Span, out var length, out _)
         && length == fragment.Facts.UncompressedLength;
 
-    /// <summary>What a request holds that a reader accepts.</summary>
+    /// <summary>Computes the entry count, sizes and time range of a valid Loki push request.</summary>
     public static FragmentFacts FactsOf(ReadOnlySpan<byte> request)
     {
         var facts = new FragmentFacts(request.Length, 0, 0, long.MaxValue, long.MinValue);

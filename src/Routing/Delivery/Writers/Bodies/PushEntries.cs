@@ -14,18 +14,19 @@ namespace Weir.Routing.Delivery.Writers.Bodies;
 /// <returns>Null when a fragment is malformed.</returns>
 internal delegate PushEntries? EntryDecoder(IReadOnlyList<Fragment> fragments);
 
-/// <summary>What a search has to know of a line, a sample or a record.</summary>
-/// <param name="Stream">Its stream or series as text; "" for records.</param>
-/// <param name="Timestamp">In the unit of the wire.</param>
-/// <param name="Fragment">That it came with.</param>
-/// <param name="Place">In that fragment.</param>
+/// <summary>The properties of a line, sample or record that a search for rejected entries needs.</summary>
+/// <param name="Stream">The entry's stream or series as text; empty for OTLP records.</param>
+/// <param name="Timestamp">The timestamp, in the unit of the protocol.</param>
+/// <param name="Fragment">The fragment that the entry came from.</param>
+/// <param name="Place">The entry's index in that fragment.</param>
 internal readonly record struct PushEntry(string Stream, long Timestamp, Fragment Fragment, int Place)
 {
     public int LineBytes { get; init; }
 
     public MetadataSize Metadata { get; init; }
 
-    /// <summary>A name of its metadata has no Latin letter or digit: Loki makes only underscores of it.</summary>
+    /// <summary>Whether a metadata name has no Latin letter or digit, so that Loki would normalize it to only
+    /// underscores.</summary>
     public bool HasBlankName { get; init; }
 }
 
@@ -40,8 +41,8 @@ internal readonly record struct MetadataSize(int Pairs, int Bytes)
 /// <summary>Entries of one account that become one dead letter.</summary>
 internal sealed record RejectedEntries(Fragment Entries, Rejection Why);
 
-/// <summary>The decoded entries of a push, and which of them are refused. A part of it is an ascending array of their
-/// places.</summary>
+/// <summary>The decoded entries of a push, and which of them are rejected. An entry's index is called its place, and a
+/// part is an ascending array of places.</summary>
 internal sealed class PushEntries
 {
     private readonly FragmentKind _kind;
@@ -61,7 +62,8 @@ internal sealed class PushEntries
     /// <summary>The fragments, decompressed and joined.</summary>
     public ReadOnlyMemory<byte> Request => _request;
 
-    /// <summary>A backend can set what its wire does not tell, such as the stream of a record.</summary>
+    /// <summary>The entry at an index. A backend can set properties that its protocol does not have, such as the stream
+    /// of a record.</summary>
     public PushEntry this[int place]
     {
         get => _entries[place];
@@ -96,7 +98,7 @@ internal sealed class PushEntries
         return ([.. sides[true]], [.. sides[false]]);
     }
 
-    /// <summary>A push of only these entries; there must be some.</summary>
+    /// <summary>Encodes a push of only these entries. The part must not be empty.</summary>
     public PushBody Slice(int[] part) => Slice(part, withMetadata: false);
 
     /// <param name="withMetadata">Adds the metric metadata of a remote-write request.</param>
@@ -114,7 +116,7 @@ internal sealed class PushEntries
         };
     }
 
-    /// <summary>A fragment of only these entries; there must be some.</summary>
+    /// <summary>Encodes a fragment of only these entries. The part must not be empty.</summary>
     public ComposedFragment Cut(int[] part)
     {
         var body = Slice(part);
@@ -128,7 +130,7 @@ internal sealed class PushEntries
         return origins;
     }
 
-    /// <summary>The first reason of an entry stays.</summary>
+    /// <summary>Marks entries as rejected. An entry that is already rejected keeps its first reason.</summary>
     public void Refuse(int[] part, in Settlement settled) => Refuse(part, settled.ToRejection());
 
     /// <inheritdoc cref="Refuse(int[], in Settlement)"/>

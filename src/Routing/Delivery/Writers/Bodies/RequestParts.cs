@@ -10,7 +10,7 @@ namespace Weir.Routing.Delivery.Writers.Bodies;
 /// <summary>Counts and cuts requests of every kind.</summary>
 internal static class RequestParts
 {
-    /// <param name="entries">What can be sent apart from others.</param>
+    /// <param name="entries">The number of entries that can be sent separately.</param>
     /// <returns>False when the request is malformed.</returns>
     public static bool TryCount(FragmentKind kind, ReadOnlySpan<byte> request, out int entries) => kind switch
     {
@@ -20,7 +20,7 @@ internal static class RequestParts
     };
 
     /// <summary>Writes the request of only the entries that are wanted.</summary>
-    /// <param name="wanted">One value an entry.</param>
+    /// <param name="wanted">For each entry, whether to include it.</param>
     /// <param name="destination">At least as long as the request.</param>
     /// <returns>Bytes written.</returns>
     public static int Write(
@@ -31,7 +31,7 @@ internal static class RequestParts
         _ => ExportRequestSlice.Write(request, wanted, destination),
     };
 
-    /// <summary>What a request holds that a reader accepts.</summary>
+    /// <summary>Computes the entry count, sizes and time range of a valid request.</summary>
     public static FragmentFacts FactsOf(FragmentKind kind, ReadOnlySpan<byte> request) => kind switch
     {
         FragmentKind.LokiPush => PushBody.FactsOf(request),

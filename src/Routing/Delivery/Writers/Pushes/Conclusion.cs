@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>What became of the entries of a part. Those that it does not list are stored.</summary>
+/// <summary>The outcome of the entries of a part. Entries that it does not list are stored.</summary>
 internal sealed record Conclusion
 {
     public static readonly Conclusion Stored = new();
@@ -19,7 +19,7 @@ internal sealed record Conclusion
     /// <summary>Requests with entries that the endpoint certainly lacks. They follow the other parts.</summary>
     public IReadOnlyList<PushRequest> Redirected { get; init; } = [];
 
-    /// <summary>The result of a search.</summary>
+    /// <summary>Creates the conclusion of a search from the entries that it has rejected.</summary>
     public static Conclusion From(PushEntries entries) => new() { Rejected = entries.ListRefused() };
 
     /// <summary>Rejects all entries. Fragments of the queue are not decoded for that.</summary>

@@ -4,14 +4,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>Tells a 400 or 500 about the data from one that a gateway gives to every request, as nginx does for
-/// plain HTTP on a TLS port. If an empty push gets the same answer, no entry is to blame. No I/O.</summary>
+/// <summary>Distinguishes a 400 or 500 about the data from one that a gateway returns for every request, as nginx does
+/// for plain HTTP on a TLS port. If an empty push gets the same response, no entry is the cause. It does no
+/// I/O.</summary>
 internal sealed partial class GatewayCheck
 {
-    /// <summary>A search repeats the same rejection many times.</summary>
+    /// <summary>How long the result of a check is reused, because a search gets the same rejection many
+    /// times.</summary>
     private static readonly TimeSpan TrustedFor = TimeSpan.FromMinutes(1);
 
-    private string? _aboutData; // the last text that an empty push did not get
+    private string? _aboutData; // the last error text that an empty push did not also get
     private TimeSpan _checkedAt;
 
     /// <summary>Whether an empty push has to be sent before the decision counts.</summary>

@@ -7,7 +7,7 @@ namespace Weir.Routing.Delivery.Writers.Pushes;
 /// <summary>How a backend's 500 is handled if it may be about single entries or streams.</summary>
 internal enum ServerErrorRule : byte
 {
-    /// <summary>As any outage.</summary>
+    /// <summary>The request is retried as in any outage.</summary>
     Retry,
 
     /// <summary>The request is retried whole, because later entries would put its own out of order. Failing streams
@@ -22,7 +22,7 @@ internal enum ServerErrorRule : byte
 /// own instance, and calls it from one task at a time.</summary>
 internal interface IBackend
 {
-    /// <summary>Null if it cannot be asked what it has stored.</summary>
+    /// <summary>Queries the endpoint for stored entries; null if the backend does not support that.</summary>
     ILookup? Lookup => null;
 
     ServerErrorRule ServerErrors => ServerErrorRule.Retry;
@@ -30,7 +30,7 @@ internal interface IBackend
     /// <summary>The age from which entries need a request for each stream; null if age does not matter.</summary>
     TimeSpan? LateAfter => null;
 
-    /// <param name="fragments">Valid until the push ends.</param>
+    /// <param name="fragments">The fragments of the push. They are valid until the push ends.</param>
     void BeginPush(List<Fragment> fragments)
     {
     }
@@ -43,7 +43,7 @@ internal interface IBackend
     /// <summary>Finds out what became of each entry of an answered part, with further requests if necessary.</summary>
     ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel);
 
-    /// <summary>Whether it would be composed differently now.</summary>
+    /// <summary>Whether the request would be composed differently now.</summary>
     bool IsStale(PushRequest request) => false;
 
     /// <summary>Counts requests that will be sent together against the backend's limits.</summary>
@@ -61,7 +61,8 @@ internal interface IBackend
     PushRequest Join(IReadOnlyList<PushRequest> requests) =>
         new([.. requests.SelectMany(request => request.Fragments)]);
 
-    /// <summary>Sees every answer first, to learn from it and to complete it.</summary>
+    /// <summary>Inspects each response before it is classified. The backend can update its state and amend the
+    /// response.</summary>
     PushAnswer Review(PushBody body, PushAnswer answer) => answer;
 
     void NoteAccepted(PushBody body, in Settlement settled)
@@ -71,7 +72,8 @@ internal interface IBackend
     /// <summary>Whether a rejection shows that the endpoint has stored a later entry of the stream.</summary>
     bool IsOvertaken(in Settlement settled) => false;
 
-    /// <summary>Adds to the result what only the push as a whole can show. Also called when it is stopped.</summary>
+    /// <summary>Adds the outcomes that depend on the whole push to the result. It is also called when the push is
+    /// stopped.</summary>
     void ConcludePush(PushResult result)
     {
     }

@@ -3,10 +3,10 @@ using Weir.Routing.Delivery.Writers.Bodies;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>What a lane has measured of the way to its endpoint.</summary>
+/// <summary>What a lane has measured about the connection to its endpoint.</summary>
 internal interface IEndpointLink
 {
-    /// <summary>The last request was recent, and did not fail.</summary>
+    /// <summary>Whether the last request was recent, and did not fail.</summary>
     bool IsResponsive { get; }
 
     /// <summary>Uncompressed bytes that can be sent without a timeout.</summary>

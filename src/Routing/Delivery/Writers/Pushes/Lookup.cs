@@ -10,19 +10,19 @@ internal enum LookupOutcome : byte
     /// <summary>The endpoint has all entries.</summary>
     Found,
 
-    /// <summary>It has none of them.</summary>
+    /// <summary>The endpoint has none of the entries.</summary>
     Missing,
 
-    /// <summary>It has some of them.</summary>
+    /// <summary>The endpoint has some of the entries.</summary>
     Partly,
 
-    /// <summary>It refuses queries: 401, 403, 405, …</summary>
+    /// <summary>The endpoint denies queries, such as with 401, 403 or 405.</summary>
     Refused,
 
-    /// <summary>Its answer could not be read.</summary>
+    /// <summary>The query failed, or its response could not be read.</summary>
     Failed,
 
-    /// <summary>It could not be reached.</summary>
+    /// <summary>The endpoint could not be reached.</summary>
     Unreachable,
 
     /// <summary>The push is too large to compare within the limits.</summary>
@@ -36,15 +36,15 @@ internal readonly record struct Lookup(LookupOutcome Outcome, PushBody? Rest = n
     /// <inheritdoc cref="QueryAnswer.Failure"/>
     public FaultKind? Failure { get; init; }
 
-    /// <summary>A failed lookup, as the reason why its push was not sent.</summary>
+    /// <summary>Converts a failed lookup into the reason why its push was not sent.</summary>
     public PushAnswer ToAnswer() =>
         PushAnswer.CreateUnsent(Failure ?? EndpointFaults.LookupFailed, $"{Detail}, when asked for the last push");
 
-    /// <summary>The answer was 404: from a gateway that is starting, or from an endpoint that only takes pushes.
-    /// </summary>
+    /// <summary>Whether the response was 404, from a gateway that is starting or an endpoint that only accepts
+    /// pushes.</summary>
     public bool IsNotFound { get; init; }
 
-    /// <summary>The server that takes the pushes is unreachable, so a push would fail too.</summary>
+    /// <summary>Whether the server that receives the pushes is unreachable, so that a push would fail too.</summary>
     public bool IsServerDown { get; init; }
 }
 
@@ -59,13 +59,16 @@ internal interface ILookup
     /// <summary>The time after which a query shows the entries of a request that has just failed.</summary>
     TimeSpan SettleTime { get; }
 
-    /// <param name="hasFailed">The last lookup of these entries has failed, so this one is not repeated.</param>
+    /// <param name="hasFailed">True if the previous lookup of these entries failed. This one is then not
+    /// retried.</param>
     ValueTask<Lookup> FindAsync(PushBody body, bool hasFailed, CancellationToken cancel);
 
-    /// <summary>Asks after the endpoint has answered a push, and waits while it is down.</summary>
-    /// <returns>The <see cref="PushBody.Places"/> that were not found; null if the endpoint does not tell.</returns>
+    /// <summary>Looks up a push that the endpoint has just answered. If the endpoint is down, waits until it is
+    /// reachable.</summary>
+    /// <returns>The <see cref="PushBody.Places"/> that were not found; null if the lookup failed or is
+    /// disabled.</returns>
     ValueTask<int[]?> FindMissingAsync(PushBody body, CancellationToken cancel);
 
-    /// <summary>The endpoint takes pushes, and has no route for queries.</summary>
+    /// <summary>Pauses the lookups, because the endpoint accepts pushes but has no route for queries.</summary>
     void TurnOff(in Lookup lookup);
 }

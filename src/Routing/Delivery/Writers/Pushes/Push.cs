@@ -11,7 +11,7 @@ namespace Weir.Routing.Delivery.Writers.Pushes;
 internal readonly record struct PushTime(TimeSpan Elapsed, DateTimeOffset Clock);
 
 /// <summary>A state machine that delivers some fragments of a lane, until each entry is stored, unverified or rejected.
-/// It says what to do next, and gets the results. No I/O.</summary>
+/// It returns the next step, and is given that step's result. It does no I/O.</summary>
 /// <remarks>Only first attempts run in parallel. Retries, lookups and searches run one at a time.</remarks>
 /// <seealso href="ARCHITECTURE.md"/>
 internal sealed class Push
@@ -20,17 +20,17 @@ internal sealed class Push
     private readonly List<Fragment> _fragments;
     private readonly PushPlan _plan;
     private readonly Queue<PushStep> _steps = new();
-    private readonly Queue<AnsweredPart> _answered = new(); // of the last parallel requests
+    private readonly Queue<AnsweredPart> _answered = new(); // responses to the last parallel requests
     private PushStep.Attempt? _attempt;
-    private List<PushPart> _parallel = []; // of the last SendAll
+    private List<PushPart> _parallel = []; // the parts of the last SendAll
     private List<PushPart> _savedAsBegun = [];
-    private Settlement _stuck; // the answer that postponed parts wait with
+    private Settlement _stuck; // the response for which parts were postponed
     private SaveState _save;
     private LookupMode _lookups;
     private EndpointTestState _endpointTest;
     private StopState _stop;
 
-    /// <param name="doubt">About the fragments that have no progress.</param>
+    /// <param name="doubt">The doubt about those fragments that have no saved progress.</param>
     public Push(
         PushContext context, List<Fragment> fragments, Doubt doubt, Func<Fragment, FragmentProgress?> getProgress,
         PushTime now)
@@ -55,21 +55,23 @@ internal sealed class Push
 
     public PushResult Result { get; } = new();
 
-    /// <summary>It takes several requests, so starting over would repeat some that were answered.</summary>
+    /// <summary>Whether the push takes several requests, so that starting over would repeat some that were
+    /// answered.</summary>
     public bool IsSplit { get; private set; }
 
-    /// <summary>Each group of requests is marked as begun before it is sent, so that a kill puts no others in doubt.
-    /// </summary>
+    /// <summary>Whether each group of requests is saved as begun before it is sent, so that a kill puts no other
+    /// requests in doubt.</summary>
     public bool SavesProgress => _save != SaveState.Unneeded;
 
-    /// <summary>The queue stores the progress of a stopped push. Otherwise the next one would start over.</summary>
+    /// <summary>Whether the queue stores the progress of a stopped push. Otherwise the next push would start
+    /// over.</summary>
     public bool IsResumable { get; init; } = true;
 
-    /// <summary>For the step that <see cref="Next"/> has returned last.</summary>
+    /// <summary>What a stop has to wait for during the step that <see cref="Next"/> returned last.</summary>
     public StopRule StopRule { get; private set; }
 
-    /// <summary>Answers have arrived and are not evaluated yet. An interruption would put their parts in doubt.
-    /// </summary>
+    /// <summary>Whether responses have arrived that are not evaluated yet. An interruption would put their parts in
+    /// doubt.</summary>
     private bool HasAnswers => _attempt?.Attempts.IsAnswered ?? _answered.Count > 0;
 
     public PushStep Next(PushTime now)
@@ -91,15 +93,16 @@ internal sealed class Push
 
     public void OnStop(StopState state) => _stop = state;
 
-    /// <summary>A request of the current step leaves this node.</summary>
-    /// <param name="index">Among the parts of that step.</param>
+    /// <summary>Records that a request of the current step is being sent.</summary>
+    /// <param name="index">The request's index among the parts of that step.</param>
     public void OnSent(int index)
     {
         var part = _attempt?.Part ?? _parallel[index];
         part.State = PartState.Sent;
     }
 
-    /// <param name="answers">For the first parts; the others were not sent. Null for a cancelled request.</param>
+    /// <param name="answers">The responses for the first parts of the step, with null for a cancelled request. The
+    /// remaining parts were not sent.</param>
     public void OnAnswers(PushStep.SendAll step, IReadOnlyList<PushAnswer?> answers)
     {
         var rejected = new List<AnsweredPart>();
@@ -128,7 +131,7 @@ internal sealed class Push
         if (failed is not null) _answered.Enqueue(failed);
     }
 
-    /// <param name="missing">Places in the body of the step; null if the endpoint does not tell.</param>
+    /// <param name="missing">The indexes of the missing entries in the step's body; null if the lookup failed.</param>
     public void OnLookup(PushStep.LookUpAll step, int[]? missing)
     {
         var places = missing?.ToHashSet();
@@ -146,7 +149,7 @@ internal sealed class Push
         }
     }
 
-    /// <param name="conclusion">Null if the backend was asked to send the part, and has not.</param>
+    /// <param name="conclusion">Null if the backend was asked to send the part, and did not.</param>
     public void OnConclusion(PushStep.Search step, Conclusion? conclusion, PushTime now)
     {
         if (conclusion is null)
@@ -159,7 +162,8 @@ internal sealed class Push
         _plan.Conclude(step.Part, conclusion);
     }
 
-    /// <summary>Where a later push of the same fragments has to continue if this one ends now.</summary>
+    /// <summary>Returns the state of each entry, from which a later push of the same fragments continues if this one
+    /// ends now.</summary>
     public Dictionary<Fragment, FragmentProgress> GetProgress() =>
         PushProgress.Capture(_fragments, _plan, Result, MayBeStored);
 
@@ -271,7 +275,8 @@ internal sealed class Push
             parts.Add(part);
         }
 
-        // Hosts declare the number of their entries, and one wrong number must not shift the others' places.
+        // Count the decoded entries: hosts declare their own counts, and one wrong count must not shift the indexes of
+        // other hosts' entries.
         var decoded = parts.ConvertAll(part => _context.Decode(part.Request.Fragments));
         int[] places = [.. Enumerable.Range(0, decoded.Sum(entries => entries?.Count ?? 0))];
         var body = PushBody.Join([.. parts.SelectMany(part => part.Request.Fragments)], isInDoubt: false);
@@ -280,7 +285,7 @@ internal sealed class Push
 
     private void BeginAttempts(PushPart part, PushAnswer? answer, PushTime now)
     {
-        // One request of a push waits out a 500 for all of them.
+        // Once a part is postponed, the others do not each wait out the same 500.
         var hasPostponed = _plan.Parts[^1].State == PartState.Postponed;
         var policy = hasPostponed ? part.Retry with { Mode = RetryMode.Probe } : part.Retry;
         var attempts = new RequestAttempts(_context, part.CreateBody(), policy, answer, now.Elapsed);

@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>What the pushes of one lane decide by.</summary>
+/// <summary>The settings and state that all pushes of one lane share.</summary>
 internal sealed class PushContext
 {
     public required LaneKey Lane { get; init; }

@@ -9,50 +9,54 @@ internal enum Doubt : byte
 {
     None,
 
-    /// <summary>A query has not found them, which proves nothing about entries that are not visible yet.</summary>
+    /// <summary>A query has not found the entries, which proves nothing about entries that are not visible
+    /// yet.</summary>
     NotFound,
 
-    /// <summary>The endpoint has not been asked yet.</summary>
+    /// <summary>The entries may be stored, and the endpoint has not been queried yet.</summary>
     Open,
 
-    /// <summary>The endpoint was asked, and did not tell.</summary>
+    /// <summary>The endpoint was queried, but the lookup gave no result.</summary>
     Unresolved,
 }
 
-/// <summary>A settled part leaves its push, and its entries are stored, unverified or rejected.</summary>
+/// <summary>The state of a part until it is settled. It then leaves its push, and its entries are stored, unverified or
+/// rejected.</summary>
 internal enum PartState : byte
 {
-    /// <summary>It waits for its turn, or for its next attempt.</summary>
+    /// <summary>The part is waiting for its turn, or for its next attempt.</summary>
     Queued,
 
-    /// <summary>A request with it has left, and its answer is not evaluated yet.</summary>
+    /// <summary>The part has been sent, and its response is not evaluated yet.</summary>
     Sent,
 
-    /// <summary>The backend finds out what became of each entry.</summary>
+    /// <summary>The backend is finding out the outcome of each entry.</summary>
     Searching,
 
-    /// <summary>It, or an earlier part with one of its streams, keeps getting a 500. The others go first.</summary>
+    /// <summary>This part, or an earlier one with one of its streams, keeps getting a 500. The other parts are sent
+    /// first.</summary>
     Postponed,
 }
 
 /// <summary>One request, as a backend has composed it.</summary>
-/// <param name="fragments">Joined, they are the body.</param>
+/// <param name="fragments">The fragments that are joined to form the body.</param>
 internal class PushRequest(List<Fragment> fragments)
 {
     public List<Fragment> Fragments => fragments;
 
-    /// <summary>Uncompressed.</summary>
+    /// <summary>The uncompressed size of the request.</summary>
     public int Bytes { get; } = fragments.Sum(fragment => fragment.Facts.UncompressedLength);
 
-    /// <summary>Hashes of its streams. Requests without a common one can be sent at the same time. A request without
-    /// any is sent alone.</summary>
+    /// <summary>The hashes of the request's streams. Requests without a common hash can be sent at the same time. A
+    /// request without any hash is sent alone.</summary>
     public virtual IEnumerable<int> OrderKeys => [];
 
-    /// <summary>The endpoint may reject a repeat of it although it has the entries, so its push saves its progress.
-    /// </summary>
+    /// <summary>Whether the endpoint may reject a repeat of this request although it has the entries. Its push then
+    /// saves its progress.</summary>
     public virtual bool IsRepeatHarmful => false;
 
-    /// <summary>Doubt about it is costly, so an empty request tests an endpoint that may be down first.</summary>
+    /// <summary>Whether doubt about this request is costly, so that an endpoint that may be down is first tested with
+    /// an empty request.</summary>
     public bool AvoidsDoubt { get; set; }
 }
 
@@ -67,7 +71,7 @@ internal sealed class PushPart(PushRequest request, Doubt doubt)
 
     public RetryPolicy Retry { get; set; } = RetryPolicy.Usual;
 
-    /// <summary>An earlier push may have sent its entries, and later ones too.</summary>
+    /// <summary>Whether an earlier push may have sent this part's entries, and later ones too.</summary>
     public bool IsRetaken { get; init; }
 
     public PushBody CreateBody() => PushBody.Join(request.Fragments, isInDoubt: Doubt == Doubt.Open);

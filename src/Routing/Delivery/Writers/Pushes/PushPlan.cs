@@ -15,7 +15,7 @@ internal sealed class PushPlan(PushContext context, PushResult result)
 
     public IReadOnlyList<PushPart> Parts => _parts;
 
-    /// <summary>A part has been concluded, or found stored.</summary>
+    /// <summary>Whether any part has been concluded, or found stored.</summary>
     public bool HasResults { get; private set; }
 
     /// <summary>Fragments whose newest entry is older than this timestamp are not sent.</summary>
@@ -49,7 +49,7 @@ internal sealed class PushPlan(PushContext context, PushResult result)
         _parts.RemoveAt(index);
         _parts.InsertRange(index, requests.ConvertAll(
             request => new PushPart(request, part.Doubt) { Retry = part.Retry, IsRetaken = part.IsRetaken }));
-        if (groups.Count > 0) return; // the new requests can share its fragments
+        if (groups.Count > 0) return; // do not release its fragments: the new requests can share them
         foreach (var fragment in part.Request.Fragments)
             if (fragment is ComposedFragment) fragment.Release();
     }

@@ -71,8 +71,8 @@ internal static class PushProgress
         plan.Add(unsent, Doubt.None);
     }
 
-    /// <summary>Entries in doubt are sent first. So an unsent entry joins them if one of them would overtake it.
-    /// </summary>
+    /// <summary>Reads the state of each entry. Entries in doubt are sent first, so an unsent entry also counts as in
+    /// doubt if one of them would overtake it.</summary>
     /// <param name="newestInDoubt">By stream, the newest timestamp among the later entries in doubt.</param>
     private static EntryState[] ReadStates(
         PushEntries entries, FragmentProgress progress, Dictionary<string, long> newestInDoubt)

@@ -10,7 +10,7 @@ internal sealed class PushResult
 
     public List<EntryOrigin> Unverified { get; } = [];
 
-    /// <summary>Fragments that were older than the endpoint's age limit when their turn came.</summary>
+    /// <summary>Fragments that were older than the endpoint's age limit when they were about to be sent.</summary>
     public HashSet<Fragment> Expired { get; } = [];
 
     public void Add(Conclusion conclusion)

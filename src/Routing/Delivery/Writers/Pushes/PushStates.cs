@@ -1,9 +1,9 @@
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>What the spool knows about a push.</summary>
+/// <summary>How much of a push's progress is saved in the spool.</summary>
 internal enum SaveState : byte
 {
-    /// <summary>A repeat of its requests does no harm, so nothing is saved before they are sent.</summary>
+    /// <summary>Repeating the push's requests does no harm, so nothing is saved before they are sent.</summary>
     Unneeded,
 
     /// <summary>Nothing is saved yet, so after a kill the whole push counts as begun.</summary>
@@ -19,7 +19,7 @@ internal enum LookupMode : byte
     /// <summary>The endpoint may be down, so the next part is looked up by its own attempts, which back off.</summary>
     OneByOne,
 
-    /// <summary>The endpoint has decided about the last request, so it can be asked for all of them.</summary>
+    /// <summary>The endpoint has answered the last request, so all parts in doubt are looked up together.</summary>
     Together,
 }
 
@@ -28,7 +28,7 @@ internal enum EndpointTestState : byte
 {
     Due,
 
-    /// <summary>It was the last step, so the request follows whatever its result.</summary>
+    /// <summary>The test was the previous step, so the request follows whatever its result.</summary>
     Done,
 }
 

@@ -15,10 +15,11 @@ internal abstract record PushStep
     public sealed record Attempt(PushPart Part, RequestAttempts Attempts) : PushStep;
 
     /// <summary>Let the backend conclude a part.</summary>
-    /// <param name="Settled">Null if the backend sends it, because it expects a rejection.</param>
+    /// <param name="Settled">The response to the part. Null if the backend sends the part itself, because it expects a
+    /// rejection.</param>
     public sealed record Search(PushPart Part, Settlement? Settled) : PushStep;
 
-    /// <summary>Ask for several parts in doubt together, which takes far fewer queries.</summary>
+    /// <summary>Look up several parts in doubt together, which takes far fewer queries.</summary>
     public sealed record LookUpAll(List<PushPart> Parts, List<PushEntries?> Entries, PushBody Body) : PushStep;
 
     /// <summary>Make the progress durable.</summary>
@@ -30,12 +31,12 @@ internal abstract record PushStep
     /// <summary>Wait while the lane is paused or its tenant is held.</summary>
     public sealed record AwaitRelease : PushStep;
 
-    /// <param name="Repeats">Earlier attempts with this body.</param>
+    /// <param name="Repeats">The number of earlier attempts with this body.</param>
     public sealed record Send(PushBody Body, int Repeats) : PushStep;
 
     public sealed record LookUp(PushBody Body, bool HasFailed) : PushStep;
 
-    /// <summary>Wait without any trouble.</summary>
+    /// <summary>Wait without showing a fault in the lane's status.</summary>
     public sealed record Pace(TimeSpan Duration) : PushStep;
 
     /// <summary>Wait, and show the cause as the lane's state.</summary>
@@ -47,7 +48,7 @@ internal abstract record PushStep
         /// <summary>The request that is retried afterwards, for metrics.</summary>
         public PushBody? Retried { get; init; }
 
-        /// <summary>The request has failed once, and the retry may well repair that.</summary>
+        /// <summary>Whether the request has failed only once, so that the retry is likely to succeed.</summary>
         public bool IsFirstFailure { get; init; }
     }
 

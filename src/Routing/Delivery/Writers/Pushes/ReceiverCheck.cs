@@ -10,50 +10,54 @@ internal enum ReceiverTest : byte
     /// <summary>Another test has to be sent.</summary>
     Incomplete,
 
-    /// <summary>The server decodes its requests. The answer is learned if the resent push gets it again.</summary>
+    /// <summary>The server rejects invalid requests. Its new success response is accepted if the resent push gets it
+    /// again.</summary>
     Passed,
 
-    /// <summary>The first success of a URL counts, and the push is not sent again.</summary>
+    /// <summary>The first success at a URL counts as a delivery, and the push is not sent again.</summary>
     Delivered,
 
-    /// <summary>The server accepts anything, or its answer shows nothing.</summary>
+    /// <summary>The server accepts anything, or its response is inconclusive.</summary>
     Failed,
 }
 
-/// <summary>Tells a receiver's 2xx from that of another site, which answers when an ingress has lost its route. A
-/// receiver rejects bytes that it cannot decode. Each lane has one. No I/O.</summary>
-/// <param name="url">Null if the endpoint has none.</param>
+/// <summary>Distinguishes a real receiver's 2xx from that of another site, which can respond when an ingress has lost
+/// its route. The test is a request that cannot be decoded, which a receiver rejects. Each lane has one instance. It
+/// does no I/O.</summary>
+/// <param name="url">The endpoint's entry in the success history; null if its successes are not checked.</param>
 /// <seealso href="docs/reference/answers.md"/>
 internal sealed class ReceiverCheck(KnownUrl? url, string lane)
 {
     private const int RejectionsMin = 3;
 
-    /// <summary>If only one of two ingress replicas has lost the route, three tests in a row reach the receiver once in
-    /// eight times.</summary>
+    /// <summary>The rejected tests that are needed once another site has responded. If one of two ingress replicas has
+    /// lost the route, three tests in a row would reach the receiver once in eight times.</summary>
     private const int RejectionsAfterOtherSiteMin = 32;
 
     private static readonly TimeSpan PassedFor = TimeSpan.FromMinutes(1);
 
-    private int _rejections; // in a row
-    private SuccessShape? _ofOtherSite; // the last success of a test
+    private int _rejections; // consecutive rejected tests
+    private SuccessShape? _ofOtherSite; // the last success response that a test got
     private PassedTests? _passed;
-    private SuccessKind _untested; // of the last success that needed a test
+    private SuccessKind _untested; // the kind of the last success that needed a test
     private bool _wasAnswered;
 
-    /// <summary>The last push got an unusual success, so queries may reach the other site too.</summary>
+    /// <summary>Whether the last push got an unusual success, so that queries may reach the other site too.</summary>
     public bool IsSuspect => url is not null && (url.History.IsSuspect(url, lane) || IsHeld);
 
-    /// <summary>The URL is known to accept anything, so it gets tests instead of data.</summary>
+    /// <summary>Whether the URL is known to accept anything, and gets tests instead of data.</summary>
     public bool IsHeld => url?.History.Read(url) is { Test: UrlTest.Held, IsUpgraded: false };
 
-    /// <summary>The URL is known to accept anything, and gets the data nevertheless.</summary>
+    /// <summary>Whether the URL is known to accept anything, and gets the data nevertheless.</summary>
     public bool IsUnverified => url?.History.Read(url).IsUnverified == true;
 
-    /// <summary>A test vouches only for the request before it, so the first request to a URL is sent alone.</summary>
+    /// <summary>Whether requests may be sent in parallel. A test vouches only for the request before it, so the first
+    /// request to a URL is sent alone.</summary>
     public bool AllowsParallel => url is null || (!IsHeld && (_wasAnswered || url.History.Read(url).Record != null));
 
     /// <summary>Sees the answer to every request with entries, and marks a success that needs a test.</summary>
-    /// <param name="isParallel">It is one of several requests, so a test that can wait is left to a later one.</param>
+    /// <param name="isParallel">True if the request was one of several in parallel. A test that can wait is then left
+    /// to a later request.</param>
     public PushAnswer Review(in PushAnswer answer, TimeSpan now, bool isParallel)
     {
         if (url is null) return answer;
@@ -95,7 +99,7 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
         return ReceiverTest.Passed;
     }
 
-    /// <summary>Makes a success the reason for which the lane keeps its data.</summary>
+    /// <summary>Records a success as suspicious, so that the lane keeps its data.</summary>
     public PushAnswer Hold(in PushAnswer success)
     {
         url!.History.AddSuspect(url, lane, success.Shape!);

@@ -13,19 +13,20 @@ internal sealed class RequestAttempts
     // 429 answers in a row after which a push is halved: its size may exceed a burst that the answer does not state.
     private const int ThrottlesBeforeSplit = 8;
 
-    // Only a person can correct this, so the first wait is ten times as long.
+    // A misconfiguration needs an operator, so the first backoff is ten times as long.
     private const int MisconfiguredFactor = 10;
 
     private const int ErrorsBeforeStuck = 4;
 
-    /// <summary>Longer than an ingester takes to restart: meanwhile some streams fail and others do not.</summary>
+    /// <summary>How long the same 500 must last before a request counts as stuck. It is longer than an ingester's
+    /// restart, during which some streams fail and others do not.</summary>
     private static readonly TimeSpan StuckAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>The longest wait that an endpoint may ask for.</summary>
     private static readonly TimeSpan RetryAfterMax = TimeSpan.FromHours(1);
 
-    /// <summary>How long one entry above a second's rate waits for the burst to fill. It may be above the burst too.
-    /// </summary>
+    /// <summary>How long a single entry that exceeds one second's rate limit is retried while the burst refills. It may
+    /// exceed the burst too.</summary>
     private static readonly TimeSpan BurstWaitMax = TimeSpan.FromMinutes(2);
 
     private static readonly PushAnswer Unsent = new(PushOutcome.NotSent, 0, default, "");
@@ -49,7 +50,8 @@ internal sealed class RequestAttempts
     private int _refusals;
     private ErrorStreak? _streak;
 
-    /// <param name="answer">To a first attempt that was made together with other requests.</param>
+    /// <param name="answer">The response to a first attempt that was sent in parallel with other requests; null if
+    /// there was none.</param>
     public RequestAttempts(PushContext context, PushBody body, RetryPolicy policy, PushAnswer? answer, TimeSpan now)
     {
         _context = context;
@@ -91,10 +93,10 @@ internal sealed class RequestAttempts
 
     public PushStep Step => _steps.Peek();
 
-    /// <summary>The next step sends the entries, and not a test.</summary>
+    /// <summary>Whether the next step sends the entries, and not a test.</summary>
     public bool SendsEntries => Step is PushStep.Send send && ReferenceEquals(send.Body, _body);
 
-    /// <summary>The last answer may have stored entries, and no further attempt is planned.</summary>
+    /// <summary>Whether the endpoint has given its final response, so that no further attempt is planned.</summary>
     public bool IsAnswered => !AnswerTable.IsRetried(_decision.Verdict);
 
     /// <summary>What is known so far. It is final at <see cref="PushStep.Finish"/>.</summary>
@@ -118,7 +120,7 @@ internal sealed class RequestAttempts
         else Send();
     }
 
-    /// <summary>The wait has ended early, so the next attempt does not count as a retry.</summary>
+    /// <summary>Records that the wait has ended early, so that the next attempt does not count as a retry.</summary>
     public void OnWoken()
     {
         if (_decision.Verdict == Verdict.Failed) _failures--;
@@ -197,7 +199,8 @@ internal sealed class RequestAttempts
         _steps.Enqueue(new PushStep.Send(body, Repeats: 0));
     }
 
-    /// <summary>If anything has changed at the URL, the answer to the entries shows what.</summary>
+    /// <summary>Handles the test of a held URL. If it no longer gets the suspicious success, the entries are sent, and
+    /// their response shows what has changed.</summary>
     private void ReceiveHoldTest(PushAnswer test, TimeSpan now)
     {
         if (test.Shape is null || test.Status == SuccessRules.NoContent) Send();
@@ -339,6 +342,6 @@ internal sealed class RequestAttempts
         _steps.Enqueue(new PushStep.Finish());
     }
 
-    /// <summary>Equal 500s in a row.</summary>
+    /// <summary>A run of consecutive 500 responses with the same text.</summary>
     private sealed record ErrorStreak(string Text, int Count, TimeSpan Since);
 }

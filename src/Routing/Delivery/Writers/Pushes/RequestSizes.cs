@@ -6,10 +6,11 @@ namespace Weir.Routing.Delivery.Writers.Pushes;
 /// <summary>Keeps joined fragments within the limits of one request.</summary>
 internal static class RequestSizes
 {
-    // A lane counts lines, an endpoint also labels and metadata. Servers commonly take 4 MiB, and add to each entry.
+    // A lane counts only the bytes of lines, but an endpoint also counts labels and metadata. Servers commonly accept 4
+    // MiB, and add their own overhead to each entry.
     private const int BytesMax = 2 * 1024 * 1024;
 
-    /// <summary>Uncompressed.</summary>
+    /// <summary>The maximum uncompressed size of a request.</summary>
     public static long GetBytesMax(EndpointSettings endpoint) => Math.Max(BytesMax, 2L * endpoint.BatchBytes);
 
     public static bool Fit(List<Fragment> fragments, EndpointSettings endpoint) =>

@@ -1,19 +1,19 @@
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>When the attempts of a request end although the endpoint has not decided.</summary>
+/// <summary>When to stop retrying a request that the endpoint has neither accepted nor rejected.</summary>
 internal enum RetryMode : byte
 {
-    /// <summary>After the same 500 for a minute, as <see cref="Verdict.Stuck"/>. Also before an attempt that would
-    /// time out, as <see cref="Verdict.TooLarge"/>.</summary>
+    /// <summary>Stop as <see cref="Verdict.Stuck"/> after the same 500 for a minute, or as
+    /// <see cref="Verdict.TooLarge"/> before an attempt that would time out.</summary>
     UntilStuck,
 
-    /// <summary>At the first 500, as <see cref="Verdict.Stuck"/>.</summary>
+    /// <summary>Stop as <see cref="Verdict.Stuck"/> at the first 500.</summary>
     Probe,
 
-    /// <summary>After the wait that follows the first failure, with the verdict of that failure.</summary>
+    /// <summary>Stop after the backoff that follows the first failure, with the verdict of that failure.</summary>
     Once,
 
-    /// <summary>Never.</summary>
+    /// <summary>Never stop retrying.</summary>
     Endless,
 }
 
@@ -24,10 +24,10 @@ internal sealed record RetryPolicy(RetryMode Mode)
     public static readonly RetryPolicy Once = new(RetryMode.Once);
     public static readonly RetryPolicy Endless = new(RetryMode.Endless);
 
-    /// <summary>Of earlier attempts with the same entries. The backoff and the retry limit continue from there.
-    /// </summary>
+    /// <summary>The failures of earlier attempts with the same entries. The backoff and the retry limit continue from
+    /// this count.</summary>
     public int Failures { get; init; }
 
-    /// <summary>The entries have just waited and were looked up, as part of another request.</summary>
+    /// <summary>Whether the entries have just waited and were looked up, as part of another request.</summary>
     public bool IsResumed { get; init; }
 }

@@ -9,7 +9,7 @@ internal sealed record StuckPart(PushEntries Entries, int[] Places, Settlement A
     /// <summary>Other entries of the push, which the endpoint has.</summary>
     public int[] Stored { get; init; } = [];
 
-    /// <summary>Given the entries of a stream whose oldest one fails: whether the others fail too.</summary>
+    /// <summary>Tests whether all entries of a stream fail, given that its oldest entry does.</summary>
     public Func<int[], ValueTask<bool>> FailsAsWholeAsync { get; init; } = _ => ValueTask.FromResult(true);
 
     /// <summary>Called with the entries of each test push that is accepted.</summary>

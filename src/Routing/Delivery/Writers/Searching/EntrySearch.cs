@@ -4,13 +4,12 @@ using Weir.Routing.Delivery.Writers.Pushes;
 
 namespace Weir.Routing.Delivery.Writers.Searching;
 
-/// <summary>The cold path: finds out for each entry of a push that was not accepted whether the endpoint has it.
-/// </summary>
-/// <remarks>
-/// An entry counts as delivered unless it is refused in <see cref="PushEntries"/>. So each method here ends with every
-/// entry of its part proven or refused. A proof is a push that was accepted, a query that shows the entry, or an answer
-/// that lists all that it refused. This class has what all wires share, and is all that OTLP needs.
-/// </remarks>
+/// <summary>Finds out, for each entry of a push that was not accepted, whether the endpoint has it. This is not on the
+/// hot path.</summary>
+/// <remarks>An entry counts as delivered unless it is marked as rejected in <see cref="PushEntries"/>, so each method
+/// here ends with every entry of its part proven or rejected. A proof is an accepted push, a query that returns the
+/// entry, or a response that lists all rejections. This class has the logic that all protocols share, which is all that
+/// OTLP needs.</remarks>
 /// <seealso href="docs/decisions/0062-proof-of-delivery.md"/>
 internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory memory)
 {
@@ -48,8 +47,8 @@ internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory me
         }
     }
 
-    /// <summary>Settles a part of which the endpoint refuses some entries. Here: it has stored none of the others.
-    /// </summary>
+    /// <summary>Settles a part of which the endpoint rejects some entries. This default assumes that it has stored none
+    /// of the others.</summary>
     protected virtual async ValueTask SearchAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
         if (TrySplit(part, byStreamOnly: false) is { } parts) await SendAsync(parts, settled.IsInDoubt, cancel);
@@ -73,19 +72,19 @@ internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory me
             await ResolveAsync(part, await PushAsync(part, isInDoubt, RetryPolicy.Usual, cancel), cancel);
     }
 
-    /// <summary>Sends entries to hear the answer, and settles nothing.</summary>
+    /// <summary>Sends entries only to see the response. It settles nothing.</summary>
     protected virtual ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel) =>
         PushAsync(part, isInDoubt: false, RetryPolicy.Endless, cancel);
 
-    /// <summary>Sends the newest entry of each stream to hear the answer.</summary>
+    /// <summary>Sends the newest entry of each stream only to see the response.</summary>
     protected virtual ValueTask<Settlement> ProbeNewestAsync(int[][] streams, CancellationToken cancel) =>
         ProbeAsync(SelectNewest(streams), cancel);
 
     protected static int[] SelectNewest(int[][] streams) => [.. streams.Select(stream => stream[^1]).Order()];
 
-    /// <summary>Finds the streams that the endpoint takes, and refuses the others. It sends only the newest entry of
-    /// each again: Loki and Prometheus accept that one twice and store it once.</summary>
-    /// <param name="refuse">Called for streams that the endpoint does not take.</param>
+    /// <summary>Finds the streams that the endpoint accepts, and rejects the others. It resends only the newest entry
+    /// of each stream, which Loki and Prometheus accept twice and store once.</summary>
+    /// <param name="refuse">Called for streams that the endpoint rejects.</param>
     /// <param name="giveUp">Called for streams that the search has no steps left for.</param>
     protected async ValueTask ProveAsync(
         int[] part, Action<int[], Settlement> refuse, Action<int[], Settlement> giveUp, CancellationToken cancel)
@@ -109,8 +108,8 @@ internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory me
     /// <returns>False when the search has used up its budget.</returns>
     protected virtual bool TryStep() => memory.TryStep();
 
-    /// <summary>Cuts a part in two: streams that were refused lately apart from the others, or else halves.</summary>
-    /// <returns>Null when it cannot be cut, or the lane has no steps left.</returns>
+    /// <summary>Splits a part in two: the recently rejected streams and the others, or else two halves.</summary>
+    /// <returns>Null if the part cannot be split, or the lane has no search steps left.</returns>
     public int[][]? TrySplit(int[] part, bool byStreamOnly)
     {
         if (TrySeparateRefused(part) is { } apart) return apart;
@@ -123,7 +122,7 @@ internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory me
 
     protected static T[][] Halve<T>(T[] all) => [all[..(all.Length / 2)], all[(all.Length / 2)..]];
 
-    /// <summary>The first, the middle and the last.</summary>
+    /// <summary>Returns the first, the middle and the last item, without repeats.</summary>
     public static IEnumerable<T> Spread<T>(T[] all) =>
         new[] { 0, all.Length / 2, all.Length - 1 }.Distinct().Select(place => all[place]);
 

@@ -2,23 +2,24 @@ using Weir.Routing.Delivery.Writers.Answers;
 
 namespace Weir.Routing.Delivery.Writers.Searching;
 
-/// <summary>What a lane has learnt from refusals, and how much it may spend to learn more. Who sends a bad stream or
-/// series sends it again and again: it is not searched for each time.</summary>
-/// <remarks>It only saves requests and adds checks, so a restart may forget it.</remarks>
+/// <summary>Remembers which streams an endpoint has rejected for a lane, and limits the requests for finding more. A
+/// sender of an invalid stream or series keeps sending it, so it should not be searched for each time.</summary>
+/// <remarks>It only saves requests and adds checks, so it is not stored across restarts.</remarks>
 internal class RefusalMemory(TimeProvider time)
 {
-    /// <summary>Steps of searches in <see cref="Period"/>, each of one or two requests. What is not found after them is
-    /// kept as a whole: a lane must not fall behind because of it.</summary>
+    /// <summary>The most search steps in each <see cref="Period"/>, each of one or two requests. A part that is still
+    /// unresolved then becomes a dead letter as a whole, so that the lane does not fall behind.</summary>
     private const int StepsMax = 64;
 
     private const int StreamsMax = 10_000;
 
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long a stream limit, or the refusal of a stream, is expected again.</summary>
+    /// <summary>How long after a stream limit or a stream's rejection the same response is expected again.</summary>
     private static readonly TimeSpan ExpectedFor = TimeSpan.FromMinutes(5);
 
-    /// <summary>Half of the time after which Loki forgets an idle stream by default.</summary>
+    /// <summary>How long an accepted stream counts as active: half of the time after which Loki forgets an idle stream
+    /// by default.</summary>
     private static readonly TimeSpan ActiveFor = TimeSpan.FromMinutes(15);
 
     private readonly HashSet<string> _refused = new(StringComparer.Ordinal);
@@ -33,7 +34,7 @@ internal class RefusalMemory(TimeProvider time)
     /// <summary>Whether the next push is likely to contain streams that the endpoint refuses.</summary>
     public bool HasRecentRefusals => _refused.Count > 0 && time.GetElapsedTime(_refusedAt) < ExpectedFor;
 
-    /// <summary>The answer that told of the tenant's stream limit lately; else null.</summary>
+    /// <summary>The recent response that reported the tenant's stream limit; null if there is none.</summary>
     public Settlement? StreamLimit
     {
         get
@@ -74,7 +75,7 @@ internal class RefusalMemory(TimeProvider time)
 
     public void ForgetRefused(string stream) => _refused.Remove(stream);
 
-    /// <summary>Whether the endpoint has the stream, so that its stream limit does not concern it.</summary>
+    /// <summary>Whether the endpoint already has the stream, so that the stream limit does not apply to it.</summary>
     public bool IsActive(string stream) =>
         _activeAt.TryGetValue(stream, out var at) && time.GetElapsedTime(at) < ActiveFor;
 

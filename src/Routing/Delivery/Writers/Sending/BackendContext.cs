@@ -5,14 +5,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>What a backend knows of its lane.</summary>
-/// <param name="Shared">With the other lanes of the endpoint and tenant.</param>
+/// <summary>The lane, settings and services that a backend works with.</summary>
+/// <param name="Shared">The state that is shared with the other lanes of the endpoint and tenant.</param>
 internal sealed record BackendContext(
     ILaneQueue Queue, EndpointSettings Endpoint, SharedState Shared, WriterContext Writer, Random Random)
 {
     public LaneKey Lane => Queue.Key;
 
-    /// <summary>That the pushes are sent for.</summary>
+    /// <summary>The tenant that the pushes are sent for.</summary>
     public string Tenant => Endpoint.ResolveTenant(Lane.Tenant);
 
     public TimeProvider Time => Writer.Time;

@@ -17,23 +17,24 @@ internal sealed class FailingStreamSearch(BackendContext context, IBackend backe
     /// </summary>
     private const int OwnWitnessesMax = 3;
 
-    /// <summary>Between two searches. A push is stuck after a minute, so a stream that two searches find has failed
-    /// for two.</summary>
+    /// <summary>The wait between two searches. A push counts as stuck after a minute, so a stream that two searches
+    /// find has failed for two minutes.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    /// <summary>The same after a search that found too many streams, which takes hundreds of requests.</summary>
+    /// <summary>The wait after a search that found too many failing streams, which takes hundreds of
+    /// requests.</summary>
     private static readonly TimeSpan IntervalAfterTooMany = TimeSpan.FromMinutes(5);
 
     private readonly ILaneQueue _queue = context.Queue;
     private (long Since, TimeSpan For) _pause = (context.Time.GetTimestamp(), TimeSpan.Zero);
-    private PushBody? _witness; // accepted during the current run
+    private PushBody? _witness; // a witness that was accepted during the current search
     private Fragment? _answered;
     private int _turn;
 
     private bool IsDue => _queue.SetAsideRoom > 0 && context.Time.GetElapsedTime(_pause.Since) >= _pause.For;
 
     /// <summary>Keeps the end of an answered request of a split push, whose last entry can be a witness.</summary>
-    /// <param name="fragment">Null when the push has ended.</param>
+    /// <param name="fragment">The request's last fragment; null when the push has ended.</param>
     public void KeepAnswered(Fragment? fragment)
     {
         fragment?.Retain();
@@ -88,8 +89,9 @@ internal sealed class FailingStreamSearch(BackendContext context, IBackend backe
         return names;
     }
 
-    /// <summary>The evidence is a recent push of another lane, or a witness: the newest entry of a stream that is
-    /// stored, or the oldest of one that waits in this push or in a later fragment.</summary>
+    /// <summary>Tests whether the endpoint accepts other streams. The evidence is a recent push of another lane, or an
+    /// accepted witness: the newest entry of a stored stream, or the oldest entry of a stream that waits in this push
+    /// or a later fragment.</summary>
     private async ValueTask<bool> AcceptsOthersAsync(StuckPart stuck, int[][] streams, CancellationToken cancel)
     {
         if (_witness is not null) return await TestWitnessAsync(_witness, cancel);
@@ -123,8 +125,8 @@ internal sealed class FailingStreamSearch(BackendContext context, IBackend backe
         return isAccepted;
     }
 
-    /// <param name="failing">Gets the streams whose oldest entry fails alone.</param>
-    /// <returns>False when there are more than the queue has room for.</returns>
+    /// <param name="failing">Receives the streams whose oldest entry fails when it is sent alone.</param>
+    /// <returns>False if more streams fail than the queue can set aside.</returns>
     private async ValueTask<bool> TryBisectAsync(
         StuckPart stuck, int[][] streams, List<int[]> failing, CancellationToken cancel)
     {

@@ -16,10 +16,10 @@ internal sealed class LaneBackoff(BackendContext lane, WriterControls writer)
 
     private readonly PathRecord _path = lane.Writer.GetPath(lane.Endpoint);
     private long? _attemptedAt;
-    private int _timeouts; // in a row
+    private int _timeouts; // consecutive timeouts
     private int _wakes;
 
-    /// <summary>The endpoint's recovery has cut the last wait short.</summary>
+    /// <summary>Whether the endpoint's recovery has cut the last wait short.</summary>
     public bool WasWoken { get; private set; }
 
     public void NoteStored()

@@ -3,10 +3,10 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>The state of a writer for status and log. Trouble is logged when it begins, and then from time to
-/// time.</summary>
-/// <remarks><see cref="State"/> is momentary and controls delivery. The <see cref="Status"/> keeps showing trouble
-/// until there is evidence of recovery, which one accepted request is not.</remarks>
+/// <summary>Tracks the state of a lane runner for the status and the log. Trouble is logged when it begins, and then
+/// every five minutes.</summary>
+/// <remarks><see cref="State"/> is the current state, and controls delivery. <see cref="Status"/> keeps showing trouble
+/// until there is evidence of recovery, and one accepted request is not enough.</remarks>
 internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvider time)
 {
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(5);
@@ -29,7 +29,7 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
     private long? _troubledAt;
     private long _saidAt;
     private PastTrouble? _past;
-    private bool _isAnswered; // the last request, which may be only a part of its push
+    private bool _isAnswered; // The last request was answered. It may be only a part of its push.
 
     public LaneState State
     {
@@ -48,7 +48,7 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
         }
     }
 
-    /// <summary>The endpoint accepts requests, at least after short waits for its rate limit.</summary>
+    /// <summary>Whether the endpoint accepts requests, at least after short waits for its rate limit.</summary>
     public bool IsProgressing =>
         State is LaneState.Sending or LaneState.Throttled && UntilNextAttempt < StopGrace.Longest / 2;
 
@@ -74,7 +74,7 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
         SampleBacklog();
     }
 
-    /// <summary>Nothing is sent until an operator resumes the lane.</summary>
+    /// <summary>Records that the lane is paused until an operator resumes it.</summary>
     public void Paused()
     {
         lock (_gate)
@@ -84,7 +84,8 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
         }
     }
 
-    /// <summary>The endpoint has decided about a push: it can be reached and accepts the credentials.</summary>
+    /// <summary>Records that the endpoint has accepted or rejected a request, which shows that it is reachable and
+    /// accepts the credentials.</summary>
     public void Settled(int bytes)
     {
         TimeSpan? trouble = null;
@@ -156,8 +157,8 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
     private static Fault RemoveFirstFailure(Fault fault) =>
         fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.FirstFailure)] };
 
-    /// <summary>A failure lasts while its push is searched. Throttling lasts between 429s while the lane is late.
-    /// </summary>
+    /// <summary>Returns past trouble that the status should still show. A failure is shown until its push has finished,
+    /// and throttling is shown between 429s while the lane is behind.</summary>
     private PastTrouble? FindUnresolved()
     {
         if (_past is null) return null;
@@ -172,7 +173,8 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
 
     private bool WasTroubledLately => _past is not null && time.GetElapsedTime(_past.EndedAt) < TroubleExplainsFor;
 
-    /// <summary>The runner moves on, so the answer was the last one of its push.</summary>
+    /// <summary>Records that the last push has finished. It is called when the runner moves on after a
+    /// response.</summary>
     private void FinishPush()
     {
         if (!_isAnswered) return;
@@ -181,7 +183,8 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
         if (_past is { IsPushOpen: true }) _past = _past with { IsPushOpen = false };
     }
 
-    /// <summary>Keeps the verdict independent of how often somebody asks for the status.</summary>
+    /// <summary>Samples the backlog for the lag trend, so that the trend does not depend on how often the status is
+    /// requested.</summary>
     private void SampleBacklog()
     {
         lock (_gate)
@@ -198,7 +201,8 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
 
     private TimeSpan Left(Wait wait) => wait.Delay - time.GetElapsedTime(wait.Since);
 
-    /// <summary>An exponential average: what is older than the window counts for a third.</summary>
+    /// <summary>Updates the delivery rate, an exponential moving average in which data older than the window has about
+    /// a third of the weight.</summary>
     private void Rate(int bytes)
     {
         var elapsed = time.GetElapsedTime(_ratedAt);
@@ -208,6 +212,6 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
 
     private readonly record struct Wait(long Since, TimeSpan Delay);
 
-    /// <param name="IsPushOpen">The push that had the trouble is not finished.</param>
+    /// <param name="IsPushOpen">Whether the push that had the trouble is still unfinished.</param>
     private sealed record PastTrouble(LaneState State, Fault Fault, long EndedAt, bool IsPushOpen);
 }

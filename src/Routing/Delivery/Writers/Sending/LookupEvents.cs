@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>What became of pushes that were looked up at their endpoint.</summary>
+/// <summary>The log messages and metrics for lookups and unverified entries.</summary>
 internal sealed class LookupEvents(NodeEvents node)
 {
     private readonly MetricFamily _lookups = node.Metrics.Counter(
@@ -35,7 +35,8 @@ internal sealed class LookupEvents(NodeEvents node)
         CountUnverified(component, hasRejections ? Losses.NoProofAmidRejections : Losses.NoProof, entries);
     }
 
-    /// <summary>The note has no source, so it counts for this node's status and not in its ledger.</summary>
+    /// <summary>Counts unverified entries. The ledger note has no source, so it appears in this node's status and not
+    /// in its ledger.</summary>
     internal void CountUnverified(string component, string reason, long entries)
     {
         node.Ledger.Add(new LedgerNote(Source: "", component, Tenant: "", reason, entries, Bytes: 0));
@@ -75,6 +76,6 @@ internal sealed class LookupEvents(NodeEvents node)
     };
 }
 
-/// <summary>The series that a lane's lookups count on.</summary>
+/// <summary>The metric series that a lane's lookups update.</summary>
 internal sealed record LookupMetrics(
     Metric Queries, Metric AnswerBytes, Func<LookupOutcome, Metric> Outcome, Func<string, Metric> Entries);

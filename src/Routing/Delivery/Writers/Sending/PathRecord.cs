@@ -2,12 +2,14 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>What all lanes and tests have shown about the path from this node to one endpoint. Any thread.</summary>
+/// <summary>Records the outages and timeouts that all lanes and tests have observed on the path from this node to one
+/// endpoint. Thread-safe.</summary>
 internal sealed class PathRecord(TimeProvider time)
 {
     private static readonly TimeSpan WakeWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>Shorter than the gap between two checks, so only tests of the same round share a proof.</summary>
+    /// <summary>How long a size test stays valid. It is shorter than the gap between two checks, so only tests of the
+    /// same round share a result.</summary>
     private static readonly TimeSpan SizeProvenFor = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
@@ -17,7 +19,7 @@ internal sealed class PathRecord(TimeProvider time)
     private Outage? _last;
     private long? _sizeProvenAt;
 
-    /// <summary>A request of several packets has just been answered.</summary>
+    /// <summary>Whether a request of several packets has just been answered.</summary>
     public bool IsSizeProven
     {
         get
@@ -36,7 +38,8 @@ internal sealed class PathRecord(TimeProvider time)
         lock (_gate) return _timingOut.TryGetValue(tenant, out var until) && until.Left > TimeSpan.Zero;
     }
 
-    /// <param name="validFor">The evidence expires, because the lane may be rerouted or discarded.</param>
+    /// <param name="validFor">How long the record is valid. It has to expire, because the lane may be rerouted or
+    /// discarded.</param>
     public void NoteTimingOut(string tenant, TimeSpan validFor)
     {
         lock (_gate)
@@ -56,7 +59,7 @@ internal sealed class PathRecord(TimeProvider time)
         }
     }
 
-    /// <summary>The first success after an outage wakes the lanes that are backing off.</summary>
+    /// <summary>Records a success. The first one after an outage wakes the lanes that are backing off.</summary>
     public void NoteSuccess(string tenant)
     {
         lock (_gate)
@@ -72,7 +75,7 @@ internal sealed class PathRecord(TimeProvider time)
         }
     }
 
-    /// <summary>Has the lanes of a tenant try again now, for new evidence.</summary>
+    /// <summary>Makes the lanes of a tenant retry now, to get a current result.</summary>
     public void Wake(string tenant)
     {
         lock (_gate)
@@ -80,7 +83,7 @@ internal sealed class PathRecord(TimeProvider time)
                 sleeper.WakeAfter(TimeSpan.Zero);
     }
 
-    /// <param name="attemptedAt">When its failed attempt began; null if that was its first.</param>
+    /// <param name="attemptedAt">When the lane's failed attempt began; null if that was its first attempt.</param>
     public void Add(Sleeper sleeper, long? attemptedAt)
     {
         lock (_gate)
@@ -104,14 +107,15 @@ internal sealed class PathRecord(TimeProvider time)
     }
 
     /// <summary>A lane in its backoff.</summary>
-    /// <param name="Alarm">Is cancelled to wake it.</param>
-    /// <param name="Wakes">How often it has been woken since its last success.</param>
+    /// <param name="Alarm">Cancelled to wake the lane.</param>
+    /// <param name="Wakes">How often the lane has been woken since its last success.</param>
     public sealed record Sleeper(string Tenant, CancellationTokenSource Alarm, Deadline NotBefore, int Wakes)
     {
         public static readonly TimeSpan OutageMin = TimeSpan.FromSeconds(15);
 
-        /// <summary>A lane that was woken in vain may fail for its own reasons. Otherwise, each push of a quiet
-        /// neighbour would end an "outage" and wake it again.</summary>
+        /// <summary>Whether the end of an outage of this length wakes the lane. Each unsuccessful wake quadruples the
+        /// required length, because the lane may fail for its own reasons, and each push of a quiet neighbour would
+        /// otherwise wake it again.</summary>
         public bool IsWokenBy(TimeSpan outage) => outage.TotalSeconds >= OutageMin.TotalSeconds * Math.Pow(4, Wakes);
 
         public void WakeAfter(TimeSpan delay) =>
@@ -119,6 +123,6 @@ internal sealed class PathRecord(TimeProvider time)
     }
 
     /// <summary>Failures without a success between them.</summary>
-    /// <param name="Length">From the first failure to the last.</param>
+    /// <param name="Length">The time from the first failure to the last.</param>
     private sealed record Outage(long Since, TimeSpan Length, long EndedAt);
 }

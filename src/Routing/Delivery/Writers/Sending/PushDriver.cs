@@ -6,9 +6,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>How a writer shows its state and waits.</summary>
+/// <summary>The callbacks through which a push shows its writer's state and waits.</summary>
 /// <param name="ResumedAsync">Returns when the lane is not paused.</param>
-/// <param name="DelayAsync">Waits; an operator can end it early, but not before the last argument has passed.</param>
+/// <param name="DelayAsync">Waits for a delay. An operator can end it early, but not before the time in the last
+/// argument has passed.</param>
 internal sealed record WriterControls(
     LaneProgress Progress, Func<CancellationToken, ValueTask> ResumedAsync,
     Func<TimeSpan, CancellationToken, TimeSpan, Task> DelayAsync);
@@ -50,7 +51,8 @@ internal sealed class PushDriver : IPushPort
 
     public LaneMetrics Metrics => _requests.Metrics;
 
-    /// <summary>A stop would still let the current push send requests. Any thread may read it.</summary>
+    /// <summary>Whether the current push may keep sending requests after a stop. Safe to read from any
+    /// thread.</summary>
     public bool OutlastsStop => _stopRule == StopRule.Requests;
 
     /// <inheritdoc cref="ReceiverCheck.IsUnverified"/>
@@ -115,7 +117,8 @@ internal sealed class PushDriver : IPushPort
         EndSearchIfTakenBack();
     }
 
-    /// <summary>A search is an async method and has no steps, so it ends as it does at a stop.</summary>
+    /// <summary>Cancels the running search if the queue has taken its push back. A search is an async method without
+    /// steps, so it can only be ended by an exception.</summary>
     private void EndSearchIfTakenBack()
     {
         if (_isTakenBack) throw new OperationCanceledException();

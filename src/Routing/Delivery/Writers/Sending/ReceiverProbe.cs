@@ -9,7 +9,7 @@ namespace Weir.Routing.Delivery.Writers.Sending;
 /// <summary>Sends an endpoint a request that no receiver can decode, outside any lane.</summary>
 internal static class ReceiverProbe
 {
-    /// <param name="tenant">As its lane has it.</param>
+    /// <param name="tenant">The tenant of a lane; empty for the endpoint's default tenant.</param>
     /// <returns>Rejected, Succeeded, or None if no conclusive answer has come before the deadline.</returns>
     public static async Task<UrlTest> SendAsync(EndpointSettings endpoint, string tenant, CancellationToken deadline)
     {
@@ -29,8 +29,9 @@ internal static class ReceiverProbe
         }
     }
 
-    /// <summary>Creates the fault, and prepares the history for the command in its remedy.</summary>
-    /// <param name="endpoint">With a URL.</param>
+    /// <summary>Creates the fault for a URL that accepts any request, and lets the command in its remedy vouch for that
+    /// URL.</summary>
+    /// <param name="endpoint">An endpoint whose <see cref="EndpointSettings.Url"/> is not null.</param>
     public static Fault ReportAcceptsAnything(EndpointSettings endpoint)
     {
         var url = endpoint.Url!;

@@ -37,19 +37,19 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
 
     public int ParallelMax => _window.Room;
 
-    /// <summary>A moving average over answered requests.</summary>
+    /// <summary>The moving average duration of answered requests.</summary>
     private TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(100);
 
     public bool IsResponsive => _answeredAt is { } at && lane.Time.GetElapsedTime(at) < ResponsiveFor;
 
-    /// <summary>A request is in flight, or the lease allows another. Any thread may read it.</summary>
+    /// <summary>Whether a request is in flight, or the gate allows another. Safe to read from any thread.</summary>
     public bool CanContinue => Volatile.Read(ref _inFlight) > 0 || gate.IsOpen;
 
-    /// <summary>A request is in flight, and its answer is not overdue. Any thread may read it.</summary>
+    /// <summary>Whether a request is in flight whose response is not overdue. Safe to read from any thread.</summary>
     public bool ExpectsAnswer => Volatile.Read(ref _inFlight) > 0
         && lane.Time.GetElapsedTime(Volatile.Read(ref _sentAt)) < AnswerMargin + 4 * Latency;
 
-    /// <param name="repeats">Earlier attempts with this body.</param>
+    /// <param name="repeats">The number of earlier attempts with this body.</param>
     /// <param name="onSent">Called with 0 when the gate has let the request pass.</param>
     public async ValueTask<PushAnswer> SendAsync(
         PushBody body, int repeats, Action<int>? onSent, CancellationToken cancel)
@@ -80,7 +80,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         }
         catch (OperationCanceledException) when (exchanges.Count > 0)
         {
-            // The answers of those that have left still count.
+            // The responses to the requests that were already sent still count.
         }
 
         foreach (Task exchange in exchanges)
@@ -113,7 +113,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         if (!isStored) return;
         Backoff.NoteStored();
 
-        // It takes pushes and knows no queries: that is no gateway that is still starting.
+        // The endpoint accepts pushes, so a 404 for queries did not come from a gateway that was still starting.
         if (lookup.IsNotFound) backend.Lookup!.TurnOff(lookup);
         Metrics.SentBytes.Add((long)body.Bytes);
         if (settled.Verdict != Verdict.Accepted) return;
@@ -134,7 +134,8 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         }
     }
 
-    /// <summary>The only step that runs for several requests at a time.</summary>
+    /// <summary>Sends one request and measures its duration. This is the only step that runs for several requests at a
+    /// time.</summary>
     private async Task<Exchange> ExchangeAsync(PushBody body, int repeats, CancellationToken cancel)
     {
         var tenant = lane.Tenant;
@@ -174,8 +175,8 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         return backend.Review(body, answer);
     }
 
-    /// <summary>The usual log has a line only when a lane's state changes. This one is for each failed request.
-    /// </summary>
+    /// <summary>Logs each failed request at debug level. At the usual level, only changes of a lane's state are
+    /// logged.</summary>
     /// <remarks>Successes are not logged: a node that collects its own log would never become idle.</remarks>
     private void LogFailure(PushBody body, PushAnswer answer) =>
         lane.Writer.Events.Log.Write(LogSeverity.Debug, lane.Lane.Destination, "push failed",

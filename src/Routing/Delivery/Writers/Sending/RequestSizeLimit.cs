@@ -5,25 +5,27 @@ namespace Weir.Routing.Delivery.Writers.Sending;
 
 /// <summary>Shrinks a lane's requests after timeouts, and grows them again. On a slow uplink, a request of the
 /// configured size would time out forever. Sizes are uncompressed bytes.</summary>
-/// <param name="timeout">The endpoint's.</param>
+/// <param name="timeout">The endpoint's request timeout.</param>
 internal sealed class RequestSizeLimit(TimeSpan timeout)
 {
-    /// <summary>Takes under 10 s at 16 kbit/s, even if it does not compress.</summary>
+    /// <summary>The smallest limit. Such a request takes under 10 s at 16 kbit/s, even if it does not
+    /// compress.</summary>
     private const int BytesMin = 16 * 1024;
 
     /// <summary>A limit that has grown to this is lifted.</summary>
     private const int BytesMax = 4 * 1024 * 1024;
 
-    /// <summary>A single timeout is usually the server's or the network's hiccup.</summary>
+    /// <summary>The consecutive timeouts after which the size is limited. A single timeout is usually a transient
+    /// problem of the server or the network.</summary>
     private const int TimeoutsBeforeLimit = 2;
 
     /// <summary>The part of the timeout that a request should take.</summary>
     private const double TargetShare = 0.3;
 
-    /// <summary>After each answer, because a server can be equally slow for every size.</summary>
+    /// <summary>The minimum growth after each response, because a server can be equally slow for every size.</summary>
     private const double GrowthMin = 1.1;
 
-    private int _timeouts; // in a row
+    private int _timeouts; // consecutive timeouts
 
     public int Bytes { get; private set; } = int.MaxValue;
 

@@ -11,7 +11,8 @@ internal sealed class RequestWindow
 
     private const int InitialRequests = 8;
 
-    /// <summary>With fewer, no request would run in parallel, and the limit could not grow again.</summary>
+    /// <summary>The lowest limit. With fewer, no request would run in parallel, and the limit could not grow
+    /// again.</summary>
     private const int RequestsMin = 2;
 
     private readonly Lock _gate = new();
@@ -36,7 +37,8 @@ internal sealed class RequestWindow
         lock (_gate) _inFlight--;
     }
 
-    /// <summary>Call it once for requests that were sent together.</summary>
+    /// <summary>Adjusts the limit from the responses to requests that were sent together. Call it once for each such
+    /// group.</summary>
     public void Note(IReadOnlyList<PushAnswer?> answers)
     {
         var isOverloaded = answers.Any(answer => answer?.Status is 0 or 408 or AnswerTable.TooManyRequests or >= 500);

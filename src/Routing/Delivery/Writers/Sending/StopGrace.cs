@@ -14,7 +14,8 @@ internal sealed class StopGrace : IDisposable
     private readonly CancellationTokenRegistration _registration;
     private volatile bool _isDisposed;
 
-    /// <param name="isFinishing">Whether such a push is making progress. It is called on any thread.</param>
+    /// <param name="isFinishing">Returns whether the push is making progress that is worth waiting for. It is called on
+    /// any thread.</param>
     public StopGrace(Func<bool> isFinishing, TimeProvider time, CancellationToken stop) =>
         _registration = stop.Register(() => _ = EndAsync(isFinishing, time));
 

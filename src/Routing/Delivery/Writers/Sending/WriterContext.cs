@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>What the writers of a process share.</summary>
-/// <param name="Supervisor">The parent of what they run.</param>
+/// <summary>The services that all lane writers of a process share.</summary>
+/// <param name="Supervisor">The parent of the writers' loops in the actor tree.</param>
 internal record WriterContext(Supervisor Supervisor, NodeEvents Events, TimeProvider Time)
 {
     private readonly ConditionalWeakTable<IPushClient, PathRecord> _paths = [];
@@ -19,12 +19,13 @@ internal record WriterContext(Supervisor Supervisor, NodeEvents Events, TimeProv
 
     public SnappyEncoders Encoders { get; } = new();
 
-    /// <summary>Says what endpoints refuse. Disposed by whoever made this.</summary>
+    /// <summary>Logs the entries that endpoints reject. The creator of this context disposes of it.</summary>
     public RefusalLog Refusals { get; } = new(new LaneEvents(Events), Time);
 
     /// <summary>Lanes that operators have paused.</summary>
     public LanePauses Pauses { get; init; } = new(Time);
 
-    /// <summary>The record lasts as long as the endpoint's client, so a reconfigured endpoint starts anew.</summary>
+    /// <summary>Returns the record of an endpoint's outages. It lasts as long as the endpoint's client, so a
+    /// reconfigured endpoint gets a new one.</summary>
     public PathRecord GetPath(EndpointSettings endpoint) => _paths.GetValue(endpoint.Client, _ => new PathRecord(Time));
 }

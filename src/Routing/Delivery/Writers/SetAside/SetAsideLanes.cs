@@ -10,12 +10,12 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Writers.SetAside;
 
 /// <summary>A stream or series that is set aside.</summary>
-/// <param name="Stream">Null until a fragment of its lane has been read.</param>
-/// <param name="Lane">Null until its first entries are stored.</param>
+/// <param name="Stream">The stream's labels; null until a fragment of its lane has been read.</param>
+/// <param name="Lane">The stream's own lane; null until its first entries are stored.</param>
 internal sealed record SetAsideStream(LaneKey Key, string? Stream, Lane? Lane);
 
 /// <summary>The streams that the lanes of a node have set aside. Each has a lane of its own, so the spool, the ledger
-/// and the writers treat its entries like any other backlog. Any thread.</summary>
+/// and the writers treat its entries like any other backlog. Thread-safe.</summary>
 /// <remarks>Every set-aside lane that has fragments is listed here. The spool is the only durable state: a stream's
 /// name is read from its fragments, or from its <see cref="SetAsideRecord"/>.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
@@ -31,7 +31,8 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
     private readonly Dictionary<LaneKey, SourcePosition[]> _recorded = SetAsideRecord
         .ReadAll(spool.PositionsAtOpen).ToDictionary(lane => lane.Key, lane => CreateRecords(lane.Key, lane));
 
-    /// <summary>Call it after a lane has got fragments.</summary>
+    /// <summary>Registers a set-aside lane, and ignores other lanes. Call it after a lane has received
+    /// fragments.</summary>
     public void Track(Lane lane)
     {
         if (!lane.Key.IsSetAside) return;
@@ -102,7 +103,8 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
         }
     }
 
-    /// <summary>Makes a lane's list of set-aside streams durable if it has changed. Only its runner calls it.</summary>
+    /// <summary>Makes a lane's list of set-aside streams durable if it has changed. Only the lane's runner may call
+    /// it.</summary>
     /// <exception cref="IOException">The disk failed or is full.</exception>
     public async ValueTask RecordAsync(LaneKey origin, CancellationToken cancel)
     {

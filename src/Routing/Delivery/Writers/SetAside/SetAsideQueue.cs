@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.SetAside;
 
-/// <summary>A lane as its writer or forwarder sees it: without the entries of streams that are discarded or set
-/// aside. The latter move to their own lanes. While there are neither, fragments pass through undecoded.</summary>
+/// <summary>The queue that a lane's writer or forwarder reads. It leaves out the entries of discarded streams, and
+/// moves those of set-aside streams to their own lanes. If there are no such streams, fragments pass through
+/// undecoded.</summary>
 /// <remarks>
 /// Only the lane's runner changes it, so it has no lock. Invariants:
 /// <list type="bullet">
@@ -30,13 +31,16 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
 
     private readonly List<Fragment> _taken = [];
     private readonly Dictionary<long, Fragment> _parts = []; // the set-aside entries of taken fragments, by their id
-    private readonly Dictionary<long, Fragment> _discarded = []; // likewise
-    private readonly Dictionary<long, int[]> _places = []; // the entries that the runner got of a fragment that was cut
+    // the discarded entries of taken fragments, by their id
+    private readonly Dictionary<long, Fragment> _discarded = [];
+    // For each fragment that was cut, the indexes of the entries that the runner got.
+    private readonly Dictionary<long, int[]> _places = [];
     private readonly List<Fragment> _finished = [];
-    private readonly List<Acknowledgement> _acknowledged = []; // of _finished, as the next two
+    // These three lists belong to the fragments in _finished.
+    private readonly List<Acknowledgement> _acknowledged = [];
     private readonly List<DeadLetter> _letters = [];
     private readonly List<Fragment> _moving = [];
-    private int _handed; // fragments that the runner has
+    private int _handed; // the number of fragments that the runner holds
     private bool _isInDoubt;
     private WitnessScan? _scan;
 
@@ -56,7 +60,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
 
     private bool HasSamples => FragmentKinds.Of(Key.Destination) == FragmentKind.RemoteWrite;
 
-    /// <exception cref="SetAsideException">Call it again later.</exception>
+    /// <exception cref="SetAsideException">Set-aside entries cannot be stored now. Try again later.</exception>
     public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         while (true)
@@ -79,7 +83,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         }
     }
 
-    /// <param name="fragments">The first of those that the runner has.</param>
+    /// <param name="fragments">The first of the fragments that the runner holds.</param>
     public void Acknowledge(
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null,
         IReadOnlyList<UnverifiedLines>? unverified = null)
@@ -260,7 +264,8 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         }
     }
 
-    /// <summary>One fragment for each stream, and a further one wherever its account changes.</summary>
+    /// <summary>Creates the fragments for the set-aside lanes: one for each stream, and a further one wherever the
+    /// ledger account changes.</summary>
     private List<Fragment> CreateFragments()
     {
         var lanes = aside.List(Key).Where(one => one.Stream is not null).ToLookup(one => one.Stream, one => one.Key);

@@ -6,13 +6,13 @@ namespace Weir.Routing.Delivery.Writers.SetAside;
 /// <summary>Reads the backlog behind a stuck push for witnesses: see <see cref="ILaneQueue.FindWitnessAsync"/>.
 /// </summary>
 /// <param name="seen">The streams of the stuck push, and those that are set aside.</param>
-/// <param name="afterId">The last fragment of the stuck push.</param>
+/// <param name="afterId">The id of the last fragment of the stuck push.</param>
 internal sealed class WitnessScan(LaneKey lane, SetAsideLanes aside, HashSet<string> seen, long afterId)
 {
-    /// <summary>Several are tried in turn, because a witness may fail too.</summary>
+    /// <summary>The most witnesses. Several are tried in turn, because a witness may fail too.</summary>
     private const int WitnessesMax = 16;
 
-    /// <summary>Uncompressed bytes that one call decodes. The next call continues behind them.</summary>
+    /// <summary>The most uncompressed bytes that one call decodes. The next call continues after them.</summary>
     private const int ScanBytesMax = 8 << 20;
 
     private readonly List<Fragment> _witnesses = [];

@@ -5,18 +5,18 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>Measures the line and the structured metadata that Loki makes of an OTLP log record with its default
-/// settings. It decodes every attribute, so it runs only after a rejection.</summary>
+/// <summary>Computes the sizes of the line and the structured metadata into which Loki, with its default settings,
+/// converts an OTLP log record. It decodes every attribute, so it runs only after a rejection.</summary>
 internal static class OtlpSizes
 {
-    // The first field of a resource's or a scope's records describes it.
+    // Field 1 is the resource in ResourceLogs, and the scope in ScopeLogs.
     private const int OwnerField = 1;
     private const int ResourceAttributes = 1;
     private const int ScopeName = 1, ScopeVersion = 2, ScopeAttributes = 3, ScopeDropped = 4;
     private const int Time = 1, SeverityNumber = 2, SeverityText = 3, Body = 5, Attributes = 6, Dropped = 7, Flags = 8;
     private const int TraceId = 9, SpanId = 10, ObservedTime = 11;
 
-    /// <param name="entries">After <see cref="OtlpStreams.TryDescribe"/>.</param>
+    /// <param name="entries">Entries that <see cref="OtlpStreams.TryDescribe"/> has already processed.</param>
     public static void Measure(PushEntries entries)
     {
         var place = 0;
@@ -58,7 +58,7 @@ internal static class OtlpSizes
         return AddField(size, "span_id"u8, CountHexDigits(record.Bytes(SpanId).Span));
     }
 
-    /// <summary>Loki makes a pair of each value in a map.</summary>
+    /// <summary>Adds the sizes of attributes. Loki flattens a map into one pair for each value.</summary>
     private static MetadataSize AddAttributes(
         MetadataSize size, IEnumerable<KeyValuePair<string, object?>> attributes, string prefix = "")
     {
@@ -71,7 +71,7 @@ internal static class OtlpSizes
         return size;
     }
 
-    /// <summary>Loki leaves out a field that is not set.</summary>
+    /// <summary>Adds the size of a field, unless it is not set, in which case Loki leaves it out.</summary>
     private static MetadataSize AddField(MetadataSize size, ReadOnlySpan<byte> name, int valueBytes) =>
         valueBytes > 0 ? size.Add(name, valueBytes) : size;
 

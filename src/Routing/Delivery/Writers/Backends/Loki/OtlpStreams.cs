@@ -30,7 +30,7 @@ internal static class OtlpStreams
     public static bool IsLabel(string resourceAttribute) => IndexAttributes.Contains(resourceAttribute);
 
     /// <summary>Whether a Loki that indexes fewer or further attributes may give a stream these labels.</summary>
-    /// <param name="expected">Its labels with Loki's default settings.</param>
+    /// <param name="expected">The stream's labels under Loki's default settings.</param>
     public static bool MayBeNamed(
         IReadOnlyDictionary<string, string> expected, IReadOnlyDictionary<string, string> named)
     {

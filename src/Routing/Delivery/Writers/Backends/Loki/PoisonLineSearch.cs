@@ -12,8 +12,8 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 internal sealed class PoisonLineSearch(
     EntrySearch search, PushEntries entries, IPushPort port, LastAccepted lastAccepted)
 {
-    /// <summary>How often a line must fail right after its neighbour was accepted. Together with
-    /// <see cref="RetryPolicy.Usual"/>, it has then failed for at least two minutes.</summary>
+    /// <summary>How often a line must fail right after its neighbour was accepted before it is rejected. With the
+    /// retries of <see cref="RetryPolicy.Usual"/>, it has then failed for at least two minutes.</summary>
     private const int Confirmations = 6;
 
     /// <summary>Nanoseconds by which a test line may overtake its stream. Loki's default window is an hour.</summary>
@@ -27,7 +27,7 @@ internal sealed class PoisonLineSearch(
     // The lines of all parts that got stuck. Those that no longer wait are settled.
     private readonly SortedSet<int> _stuck = [];
 
-    /// <summary>Notes a part as it was first pushed, before lookups took out the lines that Loki has.</summary>
+    /// <summary>Records a stuck part as it was first pushed, before lookups removed the lines that Loki has.</summary>
     public void NoteStuck(int[] part) => _stuck.UnionWith(part);
 
     /// <summary>Returns when every line of the part is stored or refused.</summary>
@@ -122,7 +122,8 @@ internal sealed class PoisonLineSearch(
     private async ValueTask<int[]?> TestStreamAsync(int[] stream, CancellationToken cancel)
     {
         if (await TestNeighbourAsync(stream[0], cancel)) return [];
-        // Lines that are too far behind say nothing about the stream, and later ones cannot harm them.
+        // If the oldest lines are rejected as too far behind, that says nothing about the stream. Later lines can then
+        // be tested without harming them.
         for (var areInvalid = true; areInvalid && stream.Length > 0;)
         {
             var oldest = stream.Min(place => entries[place].Timestamp);

@@ -9,9 +9,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <param name="Refused">Entries that were refused for sure.</param>
-/// <param name="Stored">Entries that were stored for sure.</param>
-/// <param name="IsWhole">No other entry is invalid.</param>
+/// <param name="Refused">Entries that were certainly rejected.</param>
+/// <param name="Stored">Entries that were certainly stored.</param>
+/// <param name="IsWhole">Whether the response proves that no other entry is invalid.</param>
 internal readonly record struct NamedEntries(int[] Refused, int[] Stored, bool IsWhole)
 {
     /// <summary>The entries of the named streams; null unless the text shows that no other stream is invalid.</summary>
@@ -19,18 +19,16 @@ internal readonly record struct NamedEntries(int[] Refused, int[] Stored, bool I
 }
 
 /// <summary>An ingester's rejection of entries as too far behind.</summary>
-/// <param name="Stream">The entries of the stream that it names.</param>
-/// <param name="Rejected">Those that it has certainly rejected.</param>
-/// <param name="IsExact">It has stored the stream's other entries.</param>
+/// <param name="Stream">The entries of the stream that the response names.</param>
+/// <param name="Rejected">The entries that the ingester has certainly rejected.</param>
+/// <param name="IsExact">Whether the stream's other entries are known to be stored.</param>
 internal sealed record BehindEntries(int[] Stream, int[] Rejected, bool IsExact, long OldestAccepted);
 
-/// <summary>Reads from Loki's answer which entries it refused.</summary>
-/// <remarks>
-/// A distributor refuses entries and streams for each <see cref="ValidationError"/>, and stores the others. It
-/// groups equal texts, says how many there are of each, and puts the groups in a row: <c>2 errors like: …; 1 errors
-/// like: …</c>. Where the numbers add up, the text lists all invalid entries. An ingester's text is about one stream,
-/// and takes the place of all others.
-/// </remarks>
+/// <summary>Parses Loki's response to find out which entries it rejected.</summary>
+/// <remarks>A distributor rejects entries and streams for each <see cref="ValidationError"/>, and stores the others. It
+/// groups equal errors and lists each group with its count: <c>2 errors like: …; 1 errors like: …</c>. If the counts
+/// add up, the text lists all invalid entries. An ingester's error is about one stream, and replaces all other
+/// errors.</remarks>
 internal static class RefusalText
 {
     private const string ManyErrors = " errors like: ";
@@ -38,16 +36,16 @@ internal static class RefusalText
     private const string TooOld = "timestamp too old";
     private const long Second = 1_000_000_000;
 
-    // A text can arrive cut at 1,024 characters or more, and then names only some of the refusals.
+    // A response can arrive truncated at 1,024 characters or more, and then names only some of the rejections.
     private const int UncutLengthMax = 1000;
     private const int CutLength = 1024;
 
     private static readonly SearchValues<char> AfterTime = SearchValues.Create(" ,;'\n)");
 
-    /// <summary>Finds what a 400 names among the entries of a part.</summary>
+    /// <summary>Finds the entries of a part that a 400 response names.</summary>
     /// <param name="complete">The <see cref="PushAnswer.LongDetail"/> after <see cref="Condense"/>.</param>
-    /// <param name="isOtlp">Loki has chosen the labels, so a name can stand for several of the expected streams.
-    /// </param>
+    /// <param name="isOtlp">True for OTLP, where Loki has chosen the labels, so that one name can stand for several of
+    /// the expected streams.</param>
     public static NamedEntries Find(
         string detail, PushEntries entries, int[] part, string? complete = null, bool isOtlp = false)
     {
@@ -68,7 +66,7 @@ internal static class RefusalText
 
             var (matching, _) = entries.Separate(stream, error.Rejects);
             if (error.IsCertain) certain.UnionWith(matching);
-            examined.UnionWith(stream); // Loki looks at the entries of a stream only when it is not blocked
+            examined.UnionWith(stream); // Loki validates the entries of a stream only if the stream is not blocked.
             if (error.Kind == ValidationKind.Labels)
             {
                 // Loki counts this error by stream, so no count of entries can confirm the choice.
@@ -102,9 +100,10 @@ internal static class RefusalText
     public static long? FindCutoff(string text) =>
         text.Contains(TooOld, StringComparison.Ordinal) ? TimeAfter(text, Oldest) : null;
 
-    /// <summary>Loki lists a group for each second or size that it rejects. This joins those of each stream and kind.
-    /// </summary>
-    /// <returns>With a <see cref="PushAnswer.LongDetail"/> only if that is a complete list of errors.</returns>
+    /// <summary>Merges the error groups of each stream and kind, because Loki lists a separate group for each second or
+    /// size that it rejects.</summary>
+    /// <returns>The condensed response. It has a <see cref="PushAnswer.LongDetail"/> only if that is a complete list of
+    /// errors.</returns>
     public static PushAnswer Condense(in PushAnswer answer)
     {
         var text = answer.LongDetail ?? answer.Detail;
@@ -129,9 +128,11 @@ internal static class RefusalText
         AnswerText.Between(detail, "create stream {", "}, reduce") is { } labels
             ? new SentStreams(entries, part).Find($"{{{labels}}}") : [];
 
-    /// <summary>The text ends with <c>total ignored: 2 out of 5 for stream: {…}</c>.</summary>
-    /// <param name="isOneElement">Loki has compared all entries of the stream with the same limit.</param>
-    /// <returns>Null for another text, and if it names none of these streams.</returns>
+    /// <summary>Parses an ingester's "too far behind" error, which ends with <c>total ignored: 2 out of 5 for stream:
+    /// {…}</c>.</summary>
+    /// <param name="isOneElement">True if the request has one stream element, so that Loki has compared all its entries
+    /// with the same limit.</param>
+    /// <returns>Null if the text is another error, or names none of these streams.</returns>
     public static BehindEntries? FindBehind(string detail, PushEntries entries, int[] part, bool isOneElement)
     {
         const string ForStream = " for stream: ";
@@ -160,8 +161,9 @@ internal static class RefusalText
         return new BehindEntries(stream, isOneElement || behind.Length == ignored ? behind : [], isExact, oldest);
     }
 
-    /// <summary>The texts of the groups, and how many errors each stands for. A text by itself is one error; older
-    /// Lokis give only the last one of several, which the numbers then show.</summary>
+    /// <summary>Splits a response into its error groups, each with its count. A text without groups counts as one
+    /// error. Older versions of Loki report only the last of several errors, which shows when the counts do not add
+    /// up.</summary>
     private static IEnumerable<(string Text, long Errors)> Groups(string detail)
     {
         var at = detail.IndexOf(ManyErrors, StringComparison.Ordinal);
@@ -193,7 +195,7 @@ internal static class RefusalText
             ? number : null;
     }
 
-    /// <summary>A time as Loki writes it, RFC 3339 to the second.</summary>
+    /// <summary>Parses the time that follows a word, in Loki's format: RFC 3339 to the second.</summary>
     public static long? TimeAfter(string detail, string word)
     {
         var at = detail.IndexOf(word, StringComparison.Ordinal);

@@ -22,8 +22,8 @@ internal sealed class SentStreams(PushEntries entries, int[] part)
         return Select(stream => stream.Text == name || (named is not null && stream.Parsed?.IsShownAs(named) == true));
     }
 
-    /// <summary>For OTLP, where Loki's settings choose the labels: all streams that it may have given this name.
-    /// </summary>
+    /// <summary>Finds the entries of all streams that Loki may have given this name. It is for OTLP, where Loki's
+    /// settings choose the labels.</summary>
     public int[] FindPossible(string name)
     {
         var named = Parse(name)?.Labels;

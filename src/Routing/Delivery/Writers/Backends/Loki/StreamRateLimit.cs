@@ -7,14 +7,14 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
 /// <summary>Loki's 429 for the rate of one stream.</summary>
-/// <param name="Rate">Bytes per second.</param>
-/// <param name="Streams">Its hash with and without <c>service_name</c>, which Loki may have added.</param>
+/// <param name="Rate">The limit in bytes per second.</param>
+/// <param name="Streams">The stream's hashes with and without <c>service_name</c>, which Loki may have added.</param>
 internal sealed record StreamRateLimit(double Rate, int[] Streams)
 {
     private const double RefillSecondsMin = 0.25;
     private const double RefillSecondsMax = 5;
 
-    /// <returns>Null for any other text.</returns>
+    /// <returns>Null if the text is not a per-stream rate limit error.</returns>
     public static StreamRateLimit? Read(string text)
     {
         var rate = AnswerText.IsStreamRate(text) ? AnswerText.BytesAfter(text, "limit: ") ?? 0 : 0;

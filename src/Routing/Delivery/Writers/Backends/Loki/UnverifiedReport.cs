@@ -3,10 +3,11 @@ using Weir.Routing.Delivery.Writers.Sending;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>Tells the status and the metrics of lines that Loki has accepted without proof.</summary>
+/// <summary>Reports lines that Loki has accepted without proof, in the status and the metrics.</summary>
 internal static class UnverifiedReport
 {
-    /// <param name="origins">At least one. Only the fragment of the first is decoded, to name streams.</param>
+    /// <param name="origins">The unverified lines; must not be empty. Only the first origin's fragment is decoded, to
+    /// name streams.</param>
     public static void Add(BackendContext lane, List<EntryOrigin> origins, EntryDecoder decode, bool hasRejections)
     {
         var fragment = origins[0].Fragment;

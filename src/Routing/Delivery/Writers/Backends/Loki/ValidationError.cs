@@ -21,7 +21,7 @@ internal enum ValidationKind : byte
 }
 
 /// <summary>One error in a 400 of Loki's push API or OTLP endpoint. Both have the same texts.</summary>
-/// <param name="Stream">As Loki writes it; "" if the kind is unknown.</param>
+/// <param name="Stream">The stream's labels in Loki's format; empty if the kind is unknown.</param>
 /// <param name="Limit">A time in Unix nanoseconds, a size or a count.</param>
 internal sealed partial record ValidationError(ValidationKind Kind, string Stream, long Limit)
 {
@@ -49,7 +49,7 @@ internal sealed partial record ValidationError(ValidationKind Kind, string Strea
 
     public static ValidationError Read(string text)
     {
-        // With two streams, the text speaks of more than one error.
+        // A text that names two streams describes more than one error.
         if (NamedStream().Matches(text) is not [var named]) return Unknown;
         var stream = named.Groups[1];
         var words = text.Remove(stream.Index, stream.Length);
@@ -64,10 +64,10 @@ internal sealed partial record ValidationError(ValidationKind Kind, string Strea
         return limit is null ? Unknown : new ValidationError(row.Kind, stream.Value, limit.Value);
     }
 
-    /// <summary>Whether a text ends as one of these errors does, and not where something has cut it.</summary>
+    /// <summary>Whether a text has the ending of one of these errors, which shows that it was not truncated.</summary>
     public static bool HasEnding(string text) => Ending().IsMatch(text);
 
-    /// <param name="entry">Of its stream.</param>
+    /// <param name="entry">An entry of the stream that the error names.</param>
     public bool Rejects(PushEntry entry) => Kind switch
     {
         ValidationKind.Labels => true,

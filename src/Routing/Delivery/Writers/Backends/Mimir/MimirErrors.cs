@@ -8,25 +8,27 @@ namespace Weir.Routing.Delivery.Writers.Backends.Mimir;
 /// <summary>What Mimir has done with the request that it answers with an error id.</summary>
 internal enum MimirEffect : byte
 {
-    /// <summary>The answer has no listed id, or is no 4xx.</summary>
+    /// <summary>The response has no known error id, or is not a 4xx.</summary>
     Unknown,
 
-    /// <summary>It has rejected new series and kept the known ones. Waiting does not help, even after a 429.</summary>
+    /// <summary>Mimir has rejected new series and kept the known ones. Waiting does not help, even after a
+    /// 429.</summary>
     SeriesLimit,
 
-    /// <summary>It has rejected everything, and waiting helps.</summary>
+    /// <summary>Mimir has rejected the whole request, and a later retry can succeed.</summary>
     RateLimit,
 
     TooLarge,
 
-    /// <summary>It has rejected a series or some of its samples, and kept the other series.</summary>
+    /// <summary>Mimir has rejected a series or some of its samples, and kept the other series.</summary>
     InvalidSeries,
 
-    /// <summary>The same for a timestamp outside its grace periods, which also drops the valid samples beside it.
-    /// </summary>
+    /// <summary>Mimir has rejected a timestamp outside its grace periods, together with valid samples of the same
+    /// series. It has kept the other series.</summary>
     InvalidTime,
 
-    /// <summary>It has kept all samples, because it reports metadata only if no series has an error.</summary>
+    /// <summary>Mimir has rejected metadata and kept all samples. It reports metadata errors only if no series has an
+    /// error.</summary>
     InvalidMetadata,
 }
 
@@ -64,7 +66,7 @@ internal static partial class MimirErrors
         _ => MimirEffect.Unknown,
     };
 
-    /// <param name="partial">The wire's decision about a request of which a part is stored.</param>
+    /// <param name="partial">The protocol's decision for a request that was partly stored.</param>
     /// <returns>Null if the status has to decide.</returns>
     public static Decision? Decide(in PushAnswer answer, Decision partial, bool retryOnRateLimit) =>
         GetEffect(answer.Status, answer.Detail) switch
@@ -77,8 +79,8 @@ internal static partial class MimirErrors
             _ => partial,
         };
 
-    /// <summary>The last id of a text, because Mimir quotes labels before it in validation errors. In those of its
-    /// ingesters, a series follows, and is skipped.</summary>
+    /// <summary>Returns the last error id in a text, because in validation errors Mimir quotes labels before the id. In
+    /// ingester errors a series follows the id, and is skipped.</summary>
     public static string FindId(string text)
     {
         var end = text.IndexOf("). The ", StringComparison.Ordinal);
@@ -86,9 +88,9 @@ internal static partial class MimirErrors
         return ids.Count == 0 ? "" : ids[^1].Groups[1].Value;
     }
 
-    /// <summary>Tells the series that break the limit of labels which a text states. The text names only the first, and
-    /// cuts it after 200 characters.</summary>
-    /// <returns>Null for any other text.</returns>
+    /// <summary>Returns a predicate for the series that exceed the label limit stated in an error. The error itself
+    /// names only the first such series, truncated to 200 characters.</summary>
+    /// <returns>Null if the text is not a label limit error.</returns>
     public static Func<string, bool>? FindLabelLimit(string text)
     {
         var id = FindId(text);

@@ -5,14 +5,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Otlp;
 
-/// <summary>What each answer of a receiver of OTLP means: a table without state. Codes of gRPC come as the status that
-/// HTTP has for them.</summary>
-/// <remarks>A request that is refused for what is in it is not sent again in parts: some receivers, Loki among them,
+/// <summary>Classifies the responses of an OTLP receiver. gRPC codes arrive as their equivalent HTTP status. It has no
+/// state.</summary>
+/// <remarks>A request that is rejected for its content is not resent in parts, because some receivers, such as Loki,
 /// store the rest of it.</remarks>
 /// <seealso href="docs/reference/answers.md"/>
 internal static class OtlpAnswerTable
 {
-    /// <summary>Stands for a success that says that records were rejected. It does not say which ones.</summary>
+    /// <summary>The status that stands for OTLP's partial success, which reports rejected records without naming
+    /// them.</summary>
     public const int PartialSuccess = 207;
 
     /// <summary>Everything is stored, and the answer has a text for the operator.</summary>
@@ -39,7 +40,7 @@ internal static class OtlpAnswerTable
             429 when AnswerText.IsStreamLimit(answer.Detail) =>
                 new Decision(Verdict.Refused, DropReason.StreamLimitReached),
             429 or AnswerTable.ServiceOverloaded => new Decision(Verdict.Throttled, DropReason.RateLimited),
-            // Address, credentials, a proxy, or an endpoint that does not speak this: the data is not to blame.
+            // A wrong address or credentials, a proxy, or an endpoint without this protocol. The data is not the cause.
             401 or 403 or 404 or 405 or 407 or 415 or (>= 300 and < 400) => new Decision(Verdict.Misconfigured),
             _ => new Decision(Verdict.Refused, DropReason.IngesterError),
         };

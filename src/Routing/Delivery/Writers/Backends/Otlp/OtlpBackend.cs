@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Otlp;
 
-/// <summary>Any receiver of OTLP. It accepts or rejects a request as a whole.</summary>
+/// <summary>The backend for a generic OTLP receiver, which accepts or rejects a request as a whole.</summary>
 internal sealed class OtlpBackend(BackendContext lane, IPushPort port) : IBackend
 {
     private readonly RefusalMemory _memory = new(lane.Time);

@@ -10,14 +10,15 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 internal sealed class AgeLimitSearch(
     PushEntries entries, SampleRequests requests, SampleSplits splits, SampleMemory memory)
 {
-    /// <summary>How far a request may run ahead of undecided samples. Prometheus accepts nothing that is an hour
-    /// older than its newest sample.</summary>
+    /// <summary>How far a request may run ahead of undecided samples. Prometheus rejects samples that are an hour older
+    /// than its newest sample.</summary>
     public const long LeadMsMax = 30 * 60_000;
 
     private const long InOrderWindowMs = 60 * 60_000;
 
-    /// <summary>The limit moves with the clock, so the search has to be faster. To advance by this many request times,
-    /// a probe may skip very dense samples of one series. Otherwise the samples of all series would expire.</summary>
+    /// <summary>The age limit moves with the clock, so each probe must advance by at least this many times a request's
+    /// duration. For that, a probe may skip very dense samples of one series. Otherwise the samples of all series would
+    /// expire.</summary>
     private const int SpeedMin = 20;
 
     /// <summary>A search that needs no more probes than this skips nothing.</summary>
@@ -66,7 +67,8 @@ internal sealed class AgeLimitSearch(
             || timestamp < memory.Time.GetUtcNow().ToUnixTimeMilliseconds() - InOrderWindowMs);
 
     /// <summary>The undecided samples that can be sent safely, oldest first.</summary>
-    /// <param name="areOvertaken">They are out of order already, so any of them is safe.</param>
+    /// <param name="areOvertaken">True if the samples are out of order already, so that any of them is safe to
+    /// send.</param>
     private int[] ListProbes(int[][] series, long tooOldUntil, long undecidedUntil, bool areOvertaken)
     {
         bool IsUndecided(int place) => TimeOf(place) > tooOldUntil && TimeOf(place) <= undecidedUntil;
@@ -87,7 +89,7 @@ internal sealed class AgeLimitSearch(
 
     private long TimeOf(int place) => entries[place].Timestamp;
 
-    /// <summary>All samples of a part, except the probes that were stored.</summary>
-    /// <param name="Skipped">Within the limit, but older than a stored probe of their series.</param>
+    /// <summary>Classifies all samples of a part, except the probes that were stored.</summary>
+    /// <param name="Skipped">Samples within the limit, but older than a stored probe of their series.</param>
     public sealed record Result(int[] TooOld, int[] Skipped, int[] Open);
 }

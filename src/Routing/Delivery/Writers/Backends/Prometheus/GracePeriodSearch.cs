@@ -7,16 +7,16 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 /// <summary>Finds the samples outside Mimir's grace periods for the past and the future.</summary>
 /// <remarks>Mimir drops a whole series element at its first such sample, and keeps the other elements. An element is a
-/// series within one fragment. So the first sample of each element has had its chance, and is safe to send again.
-/// </remarks>
+/// series within one fragment. The first sample of each element has therefore been evaluated, and is safe to send
+/// again.</remarks>
 internal sealed class GracePeriodSearch(PushEntries entries, SampleRequests requests)
 {
-    /// <summary>After so many searches of a push, any sample is a probe. An accepted probe puts the valid samples
-    /// before it out of order, but one series with dense samples would otherwise take a search for each.</summary>
+    /// <summary>After this many searches of a push, any sample may be used as a probe. An accepted probe puts the valid
+    /// samples before it out of order, but otherwise a dense series would need one search for each sample.</summary>
     private const int SafeSearchesMax = 32;
 
-    /// <summary>An element with a shorter span has no sample that an ingester accepts beside one that is too far in the
-    /// past. Milliseconds.</summary>
+    /// <summary>In milliseconds. An element that spans less time cannot contain both a sample that an ingester accepts
+    /// and one that is too far in the past.</summary>
     private const long GraceMin = 60_000;
 
     private int _searches;
@@ -68,7 +68,7 @@ internal sealed class GracePeriodSearch(PushEntries entries, SampleRequests requ
 
     private long TimeOf(int place) => entries[place].Timestamp;
 
-    /// <param name="Dropped">Samples that were only dropped with an invalid one.</param>
+    /// <param name="Dropped">Valid samples that Mimir dropped because their element has an invalid one.</param>
     /// <param name="Others">Samples of the other elements, which Mimir has kept unless they have another error.</param>
     public sealed record Result(Settlement Answer, int[] Invalid, int[] Dropped, int[] Others);
 }

@@ -11,12 +11,12 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// cannot be asked what they have.</summary>
 internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : IBackend
 {
-    // After a kill, later samples at the endpoint are the sign that earlier ones were stored. So they must not get
-    // there before a dead letter of the earlier ones is durable, which takes a group commit of 100 ms.
+    // After a kill, later samples at the endpoint are taken as proof that earlier ones were stored. They must therefore
+    // not arrive before a dead letter of the earlier ones is durable, which takes a group commit of 100 ms.
     private static readonly TimeSpan LetterCommitTime = TimeSpan.FromMilliseconds(250);
 
     private readonly SampleMemory _memory = new(lane.Time);
-    private List<Fragment> _fragments = []; // of the current push, as the next field
+    private List<Fragment> _fragments = []; // belongs to the current push, like the next field
     private RepeatPremise? _premise;
     private bool _hasLoggedExemplars;
 
@@ -62,7 +62,8 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
     {
         if (settled.Verdict == Verdict.Accepted) return Conclusion.Stored;
 
-        // The first half of stored samples would be out of order, which only a search of the whole can explain.
+        // Do not halve a request in doubt: if it was stored, its first half would be out of order, which only a search
+        // of the whole request can explain.
         var halves = settled.IsInDoubt ? null : Conclusion.TryHalve(part.Request, settled);
         if (halves is not null) return halves;
 

@@ -5,21 +5,22 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
-/// <summary>What each answer of a remote-write endpoint means: a table without state.</summary>
+/// <summary>Classifies the responses of a remote write endpoint. It has no state.</summary>
 /// <seealso href="docs/reference/answers.md"/>
 internal static class RemoteWriteAnswers
 {
-    // Mimir, for samples that it takes from the other replica of a pair.
+    // Mimir's status for samples that it accepts from the other replica of an HA pair instead.
     private const int Deduplicated = 202;
 
-    /// <summary>A success that has written fewer samples than were sent says so in its text, and is none.</summary>
+    /// <summary>Marks a 2xx response that reports fewer written samples than were sent, so that it does not count as a
+    /// success.</summary>
     public static PushAnswer Check(in PushAnswer answer, int samples) =>
         answer is { Status: >= 200 and < 300 and not Deduplicated, Written: { } written } && written < samples
             ? answer with { Detail = $"the endpoint wrote {written} of {samples} samples" }
             : answer with { Written = null };
 
-    /// <param name="answer">After <see cref="Check"/>.</param>
-    /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
+    /// <param name="answer">A response that <see cref="Check"/> has returned.</param>
+    /// <param name="retryOnRateLimit">Whether a push is retried after status 429.</param>
     public static Decision Decide(in PushAnswer answer, bool retryOnRateLimit)
     {
         var mimir = MimirErrors.Decide(answer, new(Verdict.Tainted, DropReason.IngesterError), retryOnRateLimit);
@@ -34,7 +35,7 @@ internal static class RemoteWriteAnswers
             413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
             429 when !retryOnRateLimit => new Decision(Verdict.Refused, DropReason.RateLimited),
             429 => new Decision(Verdict.Throttled, DropReason.RateLimited),
-            // Address, credentials, a proxy, or an endpoint that does not speak this: the data is not to blame.
+            // A wrong address or credentials, a proxy, or an endpoint without this protocol. The data is not the cause.
             401 or 403 or 404 or 405 or 407 or 415 or (>= 300 and < 400) => new Decision(Verdict.Misconfigured),
             >= 400 and < 500 => new Decision(Verdict.Tainted, DropReason.IngesterError),
             _ => new Decision(Verdict.Failed),

@@ -8,18 +8,19 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// <remarks>A stored series makes a whole request "out of order", so no request can test several series. Timeouts and
 /// outages affect all series, or those of some ingesters, and a spot check finds both. Every series is checked only
 /// if the spot check has mixed results, or after a 500 that a single series may have caused.</remarks>
-/// <param name="isRetaken">An earlier writer may have sent these samples, and later ones too.</param>
+/// <param name="isRetaken">True if an earlier writer may have sent these samples, and later ones too.</param>
 internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, bool isRetaken)
 {
-    /// <summary>Misses a failure of a tenth of the series once in 850 times, and takes 10 s at 150 ms a request.
-    /// </summary>
+    /// <summary>The number of series in a spot check. It misses a failure of a tenth of the series once in 850 times,
+    /// and takes 10 s at 150 ms per request.</summary>
     private const int SpotSeries = 64;
 
-    /// <summary>Of a spot check, the series that are probed at both ends. Also the size of further spot checks of a
-    /// push that has passed one.</summary>
+    /// <summary>The number of series in a spot check that are probed at both ends. It is also the size of further spot
+    /// checks, once a push has passed one.</summary>
     private const int ThoroughSeries = 8;
 
-    /// <summary>Series of a push that are checked one by one. The samples of further ones are unconfirmed.</summary>
+    /// <summary>The most series of a push that are checked one by one. The samples of further series are
+    /// unconfirmed.</summary>
     private const int CheckedSeriesMax = 10_000;
 
     /// <summary>Resends of the whole part, each after a spot check, before every series gets its own request.</summary>
@@ -41,8 +42,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
 
     public bool HasUnchecked(int[] part) => ListUnchecked(part).Length > 0;
 
-    /// <summary>At an endpoint that keeps valid samples, lets the samples of each series have their chance. A
-    /// rejection of one series hides the failure of another.</summary>
+    /// <summary>Resends series to an endpoint that keeps the valid samples of a rejected request, so that each series
+    /// gets an attempt. A rejection of one series can hide the failure of another.</summary>
     public async ValueTask ResendAsync(int[] part, Settlement settled, bool checksEach, CancellationToken cancel)
     {
         while (!checksEach && ListUnchecked(part) is { Length: > SpotSeries } all && ++_resends <= ResendsMax)
@@ -56,7 +57,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         await ResendEachAsync(ListUnchecked(part), settled, cancel);
     }
 
-    /// <summary>At an endpoint that rolls back, checks the series with several samples.</summary>
+    /// <summary>Checks the series that have several samples, at an endpoint that rolls rejected requests
+    /// back.</summary>
     /// <returns>The parts that are still to be sent.</returns>
     public async ValueTask<Remainder> CheckSeriesAsync(
         int[] part, Settlement settled, bool checksEach, CancellationToken cancel)
@@ -70,7 +72,7 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
             var spot = all[.._spotSeries];
             var seemStored = await SpotCheckAsync(spot, missing, cancel);
             rest = [.. seemStored, .. all[spot.Length..]];
-            // So few are explained by samples that really are out of order.
+            // If fewer than a quarter seem stored, those are probably samples that really are out of order.
             var isUnstored = seemStored.Count < spot.Length / 4;
             if (seemStored.Count == spot.Length && await AreNearlyWholeAsync(spot[..ThoroughSeries], cancel))
             {
@@ -114,7 +116,7 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
     }
 
     /// <summary>Sends the oldest sample of each series, which is always safe.</summary>
-    /// <param name="missing">Gets the unsent samples of the series that are not stored.</param>
+    /// <param name="missing">Receives the unsent samples of the series that are not stored.</param>
     /// <returns>The series of which the endpoint has a newer sample.</returns>
     private async ValueTask<List<int[]>> SpotCheckAsync(int[][] spot, List<int[]> missing, CancellationToken cancel)
     {
@@ -142,14 +144,15 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
     {
         foreach (var series in spot)
         {
-            if (IsFollowed(series[^1])) return true; // the newest is in a later part, and must not overtake that
+            // The newest sample is in a later part, and a probe must not overtake that part.
+            if (IsFollowed(series[^1])) return true;
             if ((await ProbeAsync(series[^1], cancel)).Verdict == Verdict.Accepted) return true;
         }
 
         return false;
     }
 
-    /// <returns>Whether the endpoint lacked any of them.</returns>
+    /// <returns>Whether the endpoint lacked any of the series.</returns>
     private async ValueTask<bool> ResendEachAsync(int[][] all, Settlement settled, CancellationToken cancel)
     {
         var wasMissing = false;

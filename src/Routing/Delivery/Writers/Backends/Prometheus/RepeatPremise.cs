@@ -5,15 +5,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
-/// <summary>Decides for one push whether "out of order" can mean "already stored". The answer only says that the
-/// endpoint has a newer sample. That vouches for older ones if the lane itself has sent it, and after them.</summary>
+/// <summary>Decides for one push whether "out of order" can mean "already stored". The response only shows that the
+/// endpoint has a newer sample. That vouches for older samples only if this lane sent the newer one, and sent it after
+/// them.</summary>
 internal sealed class RepeatPremise(List<Fragment> fragments, SendOrder order, EntryDecoder decode)
 {
     private readonly List<Presumed> _presumed = [];
     private readonly List<Presumed> _ofSearch = []; // if the search is interrupted, these samples are still waiting
     private readonly HashSet<string> _disproved = new(StringComparer.Ordinal);
 
-    /// <summary>Newer samples may have gone first, so they vouch for nothing.</summary>
+    /// <summary>Whether newer samples may have been sent first, in which case they prove nothing about these.</summary>
     public bool IsOvertaken => order == SendOrder.Overtaken;
 
     /// <summary>By series, the newest timestamp in all requests of the push.</summary>
@@ -35,7 +36,8 @@ internal sealed class RepeatPremise(List<Fragment> fragments, SendOrder order, E
         _disproved.UnionWith(rejected.Where(IsNewest).Select(sample => sample.Stream));
     }
 
-    /// <summary>The presumed samples of the series in which another sender is ahead.</summary>
+    /// <summary>Rejects the samples that were presumed stored, in the series in which another sender turned out to be
+    /// ahead.</summary>
     public List<RejectedEntries> RejectDisproved()
     {
         var letters = new List<RejectedEntries>();

@@ -4,7 +4,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// that new samples fill.</summary>
 internal sealed class ResendBudget
 {
-    /// <summary>The extra traffic in the long run.</summary>
+    /// <summary>Resent samples per new sample, which is the extra traffic in the long run.</summary>
     private const double Share = 0.05;
 
     /// <summary>Enough for the first searches of a small lane.</summary>
@@ -12,7 +12,8 @@ internal sealed class ResendBudget
 
     private const double SamplesMax = 100_000;
 
-    /// <summary>Negative after a search that cost more than was left.</summary>
+    /// <summary>The samples that may still be resent. It is negative after a search that cost more than was
+    /// left.</summary>
     public double Samples { get; private set; } = InitialSamples;
 
     public void Earn(int newSamples) => Samples = Math.Min(Samples + newSamples * Share, SamplesMax);

@@ -10,21 +10,22 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 internal sealed class RollbackSearch(
     SampleSearch search, PushEntries entries, SampleRequests requests, SampleSplits splits, SampleMemory memory)
 {
-    /// <summary>Steps of a push that need no budget, so that a job that has used it up costs no other job its samples.
-    /// </summary>
+    /// <summary>The search steps of a push that need no budget, so that one job that has used up the budget does not
+    /// cost other jobs their samples.</summary>
     private const int FreeStepsMax = 32;
 
     /// <summary>After so many rejections in a row, further halving is unlikely to save samples. It takes up to 32 to
     /// get from 65,536 series to one.</summary>
     private const int RejectionsMax = 32;
 
-    /// <summary>The same for series whose previous samples were rejected, too.</summary>
+    /// <summary>The lower limit on consecutive rejections for series whose previous samples were rejected
+    /// too.</summary>
     private const int ExpectedRejectionsMax = 4;
 
     private int _freeSteps = FreeStepsMax;
-    private int _rejections; // in a row
+    private int _rejections; // consecutive rejections
 
-    /// <summary>The search has reached the series that were rejected in earlier pushes.</summary>
+    /// <summary>Whether the search has reached the series that were rejected in earlier pushes.</summary>
     public bool IsRejectionExpected { get; set; }
 
     /// <summary>Settles every sample of a rejected part.</summary>
@@ -52,7 +53,8 @@ internal sealed class RollbackSearch(
         }
     }
 
-    /// <summary>Breadth first, so that the faultless senders are delivered before any other uses steps.</summary>
+    /// <summary>Splits a rejected part by job and sender. It works breadth first, so that senders without errors are
+    /// delivered before the others use up the steps.</summary>
     /// <returns>The parts that are still rejected.</returns>
     private async ValueTask<List<Rejected>> SeparateSendersAsync(Rejected whole, CancellationToken cancel)
     {
@@ -75,7 +77,8 @@ internal sealed class RollbackSearch(
         return senders;
     }
 
-    /// <param name="mayBeSingle">All answers so far fit a single faulty series, which is cheap to find.</param>
+    /// <param name="mayBeSingle">Whether all responses so far are consistent with a single faulty series, which is
+    /// cheap to find.</param>
     private async ValueTask BisectAsync(Rejected whole, bool mayBeSingle, CancellationToken cancel)
     {
         var (known, others) = entries.Separate(whole.Part, sample => memory.WasRefused(sample.Stream));

@@ -5,10 +5,12 @@ using Weir.Routing.Delivery.Writers.Searching;
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 /// <summary>What a lane has learnt about a remote-write endpoint that rolls rejected requests back.</summary>
-/// <remarks>It only chooses which samples share a request. The endpoint still decides about them.</remarks>
+/// <remarks>This knowledge only decides which samples share a request. The endpoint still decides whether they are
+/// accepted.</remarks>
 internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)
 {
-    /// <summary>At most about 4 MiB, and only while samples are being rejected.</summary>
+    /// <summary>The most series that are tracked. They use about 4 MiB, and only while samples are being
+    /// rejected.</summary>
     private const int SeriesMax = 100_000;
 
     private static readonly TimeSpan TrackedFor = TimeSpan.FromMinutes(5);
@@ -28,7 +30,7 @@ internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)
 
     public ResendBudget Resends { get; } = new();
 
-    /// <summary>The current push has got a 500 that single series may have caused.</summary>
+    /// <summary>Whether the current push has got a 500 that individual series may have caused.</summary>
     public bool MayHaveFailedSomeSeries { get; set; }
 
     /// <summary>The newest timestamp that the last search for the age limit found too old.</summary>
@@ -37,7 +39,7 @@ internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)
     /// <summary>Whether the newest stored timestamp of each series is tracked.</summary>
     public bool IsTracking => _newest is not null;
 
-    /// <summary>The same in every process.</summary>
+    /// <summary>Hashes a series. The result is the same in every process.</summary>
     public static long Hash(string series) => (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes(series.AsSpan()));
 
     public void NoteRejection()
@@ -63,7 +65,8 @@ internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)
             _newest[key] = timestamp;
     }
 
-    /// <summary>Pays for a step of two requests.</summary>
+    /// <summary>Charges a search step of two requests to this minute's extra time. Returns false if that time is used
+    /// up.</summary>
     public bool TryExtraStep(TimeSpan requestTime)
     {
         if (Time.GetElapsedTime(_periodStart) >= Period)

@@ -10,7 +10,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
-/// <summary>Reads the 4xx of Prometheus, Mimir, Cortex and Thanos.</summary>
+/// <summary>Interprets the 4xx responses of Prometheus, Mimir, Cortex and Thanos.</summary>
 internal static partial class SampleRefusal
 {
     private const int Conflict = 409; // Thanos
@@ -20,12 +20,13 @@ internal static partial class SampleRefusal
     private static readonly string[] AgeWords = ["out of bounds", "too old", "too-old", "mimir-too-far-in-past"];
     private static readonly string[] OrderWords = ["out of order", "out-of-order"];
 
-    /// <summary>Before the time that the endpoint still writes to. It says so also of samples that it has.</summary>
+    /// <summary>Whether samples were rejected as older than the endpoint accepts. It also returns this error for
+    /// samples that it already has.</summary>
     /// <remarks>Newer versions of Prometheus also say "out of bounds" of timestamps in the future.</remarks>
     public static bool IsTooOld(in Settlement answer) => answer.Verdict == Verdict.Tainted
         && AnswerText.HasAny(answer.Detail, AgeWords) && !answer.Detail.Contains(Future, StringComparison.Ordinal);
 
-    /// <summary>Too old for a Prometheus with an <c>out_of_order_time_window</c>.</summary>
+    /// <summary>Whether a Prometheus with an <c>out_of_order_time_window</c> has rejected samples as too old.</summary>
     public static bool IsOutsideWindow(in Settlement answer) =>
         answer.Detail.Contains(OutsideWindow, StringComparison.Ordinal);
 
@@ -33,7 +34,7 @@ internal static partial class SampleRefusal
     public static bool IsFixedPhrase(string text) =>
         text.Trim() is "out of bounds" or "out of order sample" or OutsideWindow or "out of bounds: " + Future;
 
-    /// <summary>The endpoint has a newer sample of the series.</summary>
+    /// <summary>Whether samples were rejected because the endpoint has a newer sample of their series.</summary>
     public static bool IsOutOfOrder(in Settlement answer) => answer.Verdict == Verdict.Tainted && !IsTooOld(answer)
         && (answer.Status == Conflict || AnswerText.HasAny(answer.Detail, OrderWords));
 
@@ -43,8 +44,8 @@ internal static partial class SampleRefusal
         || MimirErrors.GetEffect(answer.Status, answer.Detail) != MimirEffect.Unknown
         || Rejections.Classify(answer.Detail) == RejectionFaults.SeriesLimit || Series().IsMatch(answer.Detail);
 
-    /// <summary>Thanos lists every kind of item that it rejects. If it lists only exemplars, it has all samples.
-    /// </summary>
+    /// <summary>Whether a response of Thanos rejects only exemplars, so that all samples are stored. Thanos lists every
+    /// kind of item that it rejects.</summary>
     public static bool IsOnlyExemplars(string text) => text.Length < PushAnswer.DetailMax
         && RejectedItems().Matches(text) is { Count: > 0 } items
         && items.All(item => item.Groups["kind"].Value == "exemplars");

@@ -9,7 +9,7 @@ internal sealed class SampleRequests(PushEntries entries, IPushPort port, TimePr
 {
     private TimeSpan? _fastest;
 
-    /// <summary>Of the fastest request so far, because the others can include retries.</summary>
+    /// <summary>The duration of the fastest request so far. Slower ones can include retries.</summary>
     public TimeSpan RequestTime => _fastest ?? TimeSpan.Zero;
 
     public async ValueTask<Settlement> SendAsync(int[] part, bool isInDoubt, CancellationToken cancel)

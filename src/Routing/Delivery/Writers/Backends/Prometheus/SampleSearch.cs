@@ -7,13 +7,15 @@ using Weir.Routing.Delivery.Writers.Searching;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
-/// <summary>The search after a refusal of a remote-write endpoint, which cannot be asked what it has.</summary>
-/// <remarks>An endpoint takes the samples of a series in order, and only the newest one twice. So the oldest sample is
-/// safe to send and tells whether there are newer ones. The newest is safe only when the older ones have had their
-/// chance: after it they are out of order.</remarks>
+/// <summary>Finds out which samples of a push a remote write endpoint has stored, after it has rejected the push. Such
+/// an endpoint cannot be queried.</summary>
+/// <remarks>An endpoint accepts the samples of a series only in order, and accepts a repeat only of the newest one. The
+/// oldest sample is therefore safe to send, and shows whether the endpoint has newer ones. The newest is safe only
+/// after the older ones were attempted, because it puts them out of order.</remarks>
 internal sealed class SampleSearch : EntrySearch
 {
-    /// <summary>A rejected series with descending timestamps would otherwise be split once for each sample.</summary>
+    /// <summary>The most splits by order. A rejected series with descending timestamps would otherwise be split once
+    /// for each sample.</summary>
     private const int OrderSplitsMax = 16;
 
     private readonly bool _isRetaken;
@@ -28,9 +30,10 @@ internal sealed class SampleSearch : EntrySearch
     private int _orderSplits;
     private bool _wasInDoubt; // only a spot check says that the earlier attempt was not stored
     private bool _isAgeRuledOut; // the endpoint calls samples too old, but accepts the oldest
-    private int? _overdraftMax; // of the resend budget; null while the search is not charged to it
+    // How far the search may overdraw the resend budget. Null while the search is not charged to it.
+    private int? _overdraftMax;
 
-    /// <param name="isRetaken">An earlier writer may have sent these samples, and later ones too.</param>
+    /// <param name="isRetaken">True if an earlier writer may have sent these samples, and later ones too.</param>
     public SampleSearch(PushEntries entries, IPushPort port, SampleMemory memory, RepeatPremise premise, bool isRetaken)
         : base(entries, port, memory)
     {
@@ -95,8 +98,8 @@ internal sealed class SampleSearch : EntrySearch
         return base.ProbeAsync(part, cancel);
     }
 
-    /// <remarks>If this request fails, the push may have failed too, behind its rejection. A retry could then store a
-    /// newest sample ahead of the older ones.</remarks>
+    /// <remarks>If this request fails, the push may also have failed, hidden by its rejection. A retry could then store
+    /// a newest sample ahead of the older ones.</remarks>
     protected override async ValueTask<Settlement> ProbeNewestAsync(int[][] streams, CancellationToken cancel)
     {
         var part = Join(streams);
@@ -130,7 +133,7 @@ internal sealed class SampleSearch : EntrySearch
         {
             Entries.Refuse(outside.Invalid, Judge(outside.Answer, settled.IsInDoubt));
             await SendAsync([outside.Dropped], settled.IsInDoubt, cancel);
-            // The answer names only the first error, so the others need one of their own.
+            // The response names only the first error, so the other samples need their own request.
             await SendAsync([outside.Others], isInDoubt: true, cancel);
             return;
         }
@@ -148,7 +151,8 @@ internal sealed class SampleSearch : EntrySearch
         if (_isRetaken && settled.IsInDoubt
             && part.GroupBy(place => Entries[place].Fragment).ToArray() is [_, _, ..] fragments)
         {
-            // The earlier writer may have joined them in another way: the endpoint has each whole or not at all.
+            // The earlier writer may have joined the fragments differently. The endpoint has each fragment whole or not
+            // at all.
             await SendAsync(
                 [.. Halve(fragments).Select(half => Join(half.Select(one => one.ToArray())))], true, cancel);
             return;
@@ -163,8 +167,8 @@ internal sealed class SampleSearch : EntrySearch
 
     private bool IsAgeLimit(int[] part, in Settlement answer) => !_isAgeRuledOut && _ageLimit.IsLimit(part, answer);
 
-    /// <summary>The endpoint accepts a repeat of a series' newest sample, so only older ones can be the cause.
-    /// </summary>
+    /// <summary>Whether "out of order" may mean that an earlier attempt was stored. The endpoint accepts a repeat of a
+    /// series' newest sample, so only older samples can cause that.</summary>
     private bool MayBeRepeated(int[] part, in Settlement answer) => answer.IsInDoubt && !_premise.IsOvertaken
         && SampleRefusal.IsOutOfOrder(answer) && (_isRetaken || Array.Exists(part, _repeats.IsFollowed));
 
@@ -185,7 +189,7 @@ internal sealed class SampleSearch : EntrySearch
             if (open.Length > 0) answer = await _requests.SendAsync(open, answer.IsInDoubt, cancel);
         }
 
-        // Age explains why these series were rejected in earlier pushes, so another rejection is news.
+        // Age explains why these series were rejected in earlier pushes, so a further rejection is unexpected.
         if (open.Length > 0) _rollback.IsRejectionExpected = false;
         await ResolveAsync(open, answer, cancel);
         NoteOutcomes(part);
@@ -223,7 +227,7 @@ internal sealed class SampleSearch : EntrySearch
         {
             var open = await _repeats.CheckAsync(part, settled, cancel);
             if (open.Length < part.Length && Entries.ByStream(open).Length <= 1)
-                await SendAsync([open], isInDoubt: true, cancel); // the refused sample may be gone from it
+                await SendAsync([open], isInDoubt: true, cancel); // it may no longer contain the rejected sample
             else await IsolateAsync(open, settled, cancel);
         }
         else if (_repeats.HasUnchecked(part))
@@ -263,12 +267,13 @@ internal sealed class SampleSearch : EntrySearch
         }
     }
 
-    /// <summary>Runs last, when all samples of these series have had their chance.</summary>
+    /// <summary>Confirms the series that seem to be stored by resending their newest sample. It runs last, after all
+    /// their older samples were attempted.</summary>
     private ValueTask ProveRepeatedAsync(CancellationToken cancel) => ProveAsync(
         Entries.Separate(Entries.NotRefused(Entries.All), one => _repeats.IsRepeated(one.Stream)).Matching,
         isInDoubt: true, cancel);
 
-    /// <summary>Settles a part of which the endpoint says that it has kept all valid samples.</summary>
+    /// <summary>Settles a part after a response that shows that the endpoint has kept all valid samples.</summary>
     private async ValueTask ConfirmAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
         var (named, others) = SeparateNamed(part, settled);
@@ -276,7 +281,8 @@ internal sealed class SampleSearch : EntrySearch
         if (named.Length > 0 && Older(others) is [var first, ..]
             && (await ProbeAsync([first], cancel)).Verdict == Verdict.Accepted)
         {
-            // It did not have them after all, or it takes any order. Both ways they can be sent again.
+            // Either the endpoint did not have these samples, or it accepts any order. In both cases they can be sent
+            // again.
             int[] rest = [.. others.Except([first])];
             if (mayResend && TryStep())
             {
@@ -322,11 +328,12 @@ internal sealed class SampleSearch : EntrySearch
         var left = Entries.NotRefused(suspects);
         var isExplained = (isOutOfOrder && settled.IsInDoubt) || (left.Length < suspects.Length
             && (named.Length == 0 || left.Length == 0 || SampleRefusal.IsTooOld(settled)));
-        // Else a sample before a newest one was refused. What is out of order in one series may be so in all.
+        // Otherwise a sample before the newest of its series was rejected. If one series is out of order, all may be.
         if (!isExplained) Entries.Refuse(Older(isOutOfOrder ? part : suspects), settled.AsUnconfirmed());
     }
 
-    /// <summary>Finds the time before which the endpoint takes nothing. It is the same for all series.</summary>
+    /// <summary>Finds the time before which the endpoint accepts nothing, and rejects the older samples. That time is
+    /// the same for all series.</summary>
     /// <param name="areSeriesValid">The endpoint accepts these series, so any rejection is about the sample.</param>
     private async ValueTask RefuseTooOldAsync(
         int[] older, bool isInDoubt, bool areSeriesValid, CancellationToken cancel)
@@ -350,7 +357,7 @@ internal sealed class SampleSearch : EntrySearch
 
     private async ValueTask ProveAsync(int[] part, bool isInDoubt, CancellationToken cancel)
     {
-        // A lane sends in order: where its earlier writer came to later samples, it had stored these.
+        // A lane sends in order, so if its earlier writer got as far as later samples, it had stored these.
         var sides = Entries.ByStream(part).ToLookup(series => _isRetaken && _premise.IsFollowed(Entries[series[^1]]));
         await ProveAsync(Join(sides[false]), Reject, GiveUp, cancel);
         await ProveAsync(Join(sides[true]), PresumeOr(Reject), PresumeOr(GiveUp), cancel);
@@ -370,13 +377,13 @@ internal sealed class SampleSearch : EntrySearch
     private static Settlement AsUnproven(in Settlement answer, bool isInDoubt) =>
         answer.Because(isInDoubt ? DropReason.Unconfirmed : DropReason.PartlyStored);
 
-    /// <summary>The samples that a newer one of their series follows.</summary>
+    /// <summary>Returns all samples except the newest of each series.</summary>
     private int[] Older(int[] part) => Join(Entries.ByStream(part).Select(series => series[..^1]));
 
     private long TimeOf(int place) => Entries[place].Timestamp;
 
-    /// <summary>A sample that an earlier attempt has stored may be too old or out of order by now. So may one that it
-    /// has not.</summary>
+    /// <summary>Marks an age or order rejection as unconfirmed if the push is in doubt. The endpoint rejects a sample
+    /// in this way whether or not an earlier attempt has stored it.</summary>
     private static Settlement Judge(in Settlement answer, bool isInDoubt) =>
         isInDoubt && (SampleRefusal.IsTooOld(answer) || SampleRefusal.IsOutOfOrder(answer))
             ? answer.AsUnconfirmed() : answer;

@@ -14,7 +14,7 @@ internal sealed class SampleSplits(PushEntries entries, SampleMemory memory)
     /// </summary>
     public static string GetJob(PushEntry sample) => FindLabel(sample.Stream, "job") ?? sample.Stream.Split('{')[0];
 
-    /// <summary>Whether the endpoint has accepted a newer sample of each of their series.</summary>
+    /// <summary>Whether the endpoint has accepted a newer sample in the series of each of these samples.</summary>
     public bool AreOvertaken(int[] part) =>
         Array.TrueForAll(part, place => entries[place].Timestamp < memory.GetNewest(entries[place].Stream));
 
@@ -53,13 +53,14 @@ internal sealed class SampleSplits(PushEntries entries, SampleMemory memory)
 
     public int[][]? HalveByJob(int[] part) => HalveBy(part, GetJob);
 
-    /// <summary>By target, or else by account, which tells sources apart, and hosts on a writer.</summary>
+    /// <summary>Halves the samples by their <c>instance</c> label, or else by ledger account, which distinguishes
+    /// sources and, on a writer, hosts.</summary>
     public int[][]? HalveBySender(int[] part) => HalveBy(part, sample => FindLabel(sample.Stream, "instance") ?? "")
         ?? HalveBy(part, sample => sample.Fragment.Account.ToString(CultureInfo.InvariantCulture));
 
     public int[][]? HalveBySeries(int[] part) => HalveBy(part, sample => sample.Stream);
 
-    /// <summary>A series stays whole, under the key of its first sample.</summary>
+    /// <summary>Halves the samples by a key. A series is not split, and uses the key of its first sample.</summary>
     /// <returns>Null if all have the same key.</returns>
     private int[][]? HalveBy(int[] part, Func<PushEntry, string> getKey)
     {

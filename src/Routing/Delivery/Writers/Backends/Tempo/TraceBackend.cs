@@ -11,11 +11,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Tempo;
 
-/// <summary>Any receiver of traces. Tempo cannot be recognised, and may stand behind a collector, so the backlog of an
-/// outage is paced for all of them.</summary>
+/// <summary>The backend for any receiver of traces. Tempo cannot be recognized, and may be behind a collector, so the
+/// backlog of an outage is paced for all receivers.</summary>
 internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBackend
 {
-    /// <summary>Traces in a paced request. A push of small spans could exceed Tempo's limit by itself.</summary>
+    /// <summary>The usual maximum of traces in a paced request. A whole push of small spans could exceed Tempo's limit
+    /// by itself.</summary>
     private const int TracesMax = 500;
 
     /// <summary>At a low pace, requests are smaller, so that the pace can soon follow a rise of the input.</summary>
@@ -25,7 +26,7 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
 
     private readonly OtlpBackend _otlp = new(lane, port);
     private readonly TracePace _pace = lane.Shared.GetOrAdd(() => new TracePace(lane.Time));
-    private double _rate; // of the last paced request, by all writers
+    private double _rate; // The pace at the last paced request, in traces per second for all writers together.
 
     private PaceSetting Setting => new(
         (double)lane.Endpoint.BacklogTracesPerSecond / lane.Shared.CountWriters(), lane.Endpoint.IsPaceConfigured);
@@ -123,10 +124,11 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
     {
         public int Traces => traces;
 
-        /// <summary>Compressed, as in the spool.</summary>
+        /// <summary>The compressed size of an average trace, as in the spool.</summary>
         public double BytesPerTrace => bytesPerTrace;
 
-        /// <summary><see cref="TracePace.Recoveries"/> when it got its turn; null before that.</summary>
+        /// <summary>The value of <see cref="TracePace.Recoveries"/> when the request was scheduled; null before
+        /// that.</summary>
         public int? Recoveries { get; set; }
     }
 }

@@ -3,7 +3,8 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Delivery.Writers.Backends.Tempo;
 
 /// <param name="TracesPerSecond">This node's share of <c>backlog_traces_per_second</c>.</param>
-/// <param name="IsConfigured">Otherwise a standalone node lowers it, to leave room for other senders.</param>
+/// <param name="IsConfigured">Whether the user has set the pace. Otherwise a standalone node lowers it, to leave room
+/// for other senders.</param>
 internal readonly record struct PaceSetting(double TracesPerSecond, bool IsConfigured);
 
 /// <summary>Paces the traces that an outage has left waiting, for all lanes of an endpoint and tenant. Tempo discards
@@ -13,16 +14,18 @@ internal sealed class TracePace(TimeProvider time)
     // Durations are seconds.
     private const double Burst = 2;
 
-    /// <summary>Data that has waited so long without any delivery shows an outage, wherever that was.</summary>
+    /// <summary>Data that has waited this many seconds without any delivery indicates an outage, wherever on the path
+    /// it was.</summary>
     private const double OutageMin = 5;
 
-    /// <summary>After its first traces, a standalone node sends a backlog at most so much faster than it arose.
-    /// </summary>
+    /// <summary>After its first traces, a standalone node sends a backlog at most this many times faster than it
+    /// arose.</summary>
     private const int SpeedUpMax = 20;
 
     private const int FirstTraces = 500;
 
-    /// <summary>A few senders with larger backlogs can exceed Tempo's limit together.</summary>
+    /// <summary>The largest backlog, in traces, that is assumed to be safe. A few senders with larger backlogs can
+    /// exceed Tempo's limit together.</summary>
     private const int HarmlessTracesMax = 2000;
 
     private readonly Lock _gate = new();
@@ -37,13 +40,14 @@ internal sealed class TracePace(TimeProvider time)
     private bool _isWeir;
     private int _recoveries;
 
-    /// <summary>Outages that have ended. A request that was paced before the last one has lost its turn.</summary>
+    /// <summary>The number of outages that have ended. A request that was scheduled before the latest one ended has to
+    /// be scheduled again.</summary>
     public int Recoveries => Volatile.Read(ref _recoveries);
 
     private double Now => time.GetElapsedTime(_createdAt).TotalSeconds;
 
     /// <summary>Updates what is known of these backlogs.</summary>
-    /// <returns>Whether any of them is left from an outage.</returns>
+    /// <returns>Whether any of the backlogs remains from an outage, and has to be paced.</returns>
     public bool Observe(IReadOnlyList<SourceBacklog> backlogs)
     {
         lock (_gate)
@@ -106,7 +110,7 @@ internal sealed class TracePace(TimeProvider time)
         lock (_gate) _isFailing = true;
     }
 
-    /// <param name="isWeir">The endpoint is a Weir listener, which stores all that it accepts.</param>
+    /// <param name="isWeir">True if the endpoint is a Weir listener, which stores all that it accepts.</param>
     public void NoteAccepted(IReadOnlyList<SourceBacklog> backlogs, int bytes, bool isWeir)
     {
         lock (_gate)

@@ -11,11 +11,11 @@ internal sealed class TraceSource
     /// <summary>The shortest time over which input is averaged.</summary>
     private const double AverageMin = 30;
 
-    /// <summary>Oldest first. Only the first is older than the window.</summary>
+    /// <summary>Readings of the total input, oldest first. Only the first is older than the window.</summary>
     private readonly List<Reading> _history = [];
 
     private SourceBacklog _backlog = new("", 0, TimeSpan.Zero);
-    private double _input; // in total
+    private double _input; // the total input, in bytes
     private Reading _drainStart;
     private double _aroseAtStart;
 
@@ -23,14 +23,15 @@ internal sealed class TraceSource
 
     public double DrainBeganAt => _drainStart.At;
 
-    /// <summary>Its backlog when the drain began.</summary>
+    /// <summary>The size of the backlog when the drain began.</summary>
     public long DrainBytes { get; private set; }
 
     public double DeliveredAt { get; private set; } = double.NegativeInfinity;
 
     public double SeenAt { get; private set; }
 
-    /// <summary>Bytes per second at which its backlog arose; 0 unless it is this node's own.</summary>
+    /// <summary>The rate in bytes per second at which the backlog arose; 0 unless it is in this node's own
+    /// spool.</summary>
     public double AroseRate =>
         _backlog.IsLocal ? Math.Max(_aroseAtStart, GetBacklogRate(_backlog.InputTime, secondsMin: 1)) : 0;
 
@@ -75,7 +76,7 @@ internal sealed class TraceSource
     public double GetInputRate(double now)
     {
         var inWindow = (_input - GetInputAt(now - InputWindow)) / InputWindow;
-        // Without a count of the input, as with RabbitMQ, recent data that was sent or waits stands for it.
+        // Without a count of the input, as with RabbitMQ, estimate it from the recent data that was sent or is waiting.
         if (_backlog.AddedBytes is null) return inWindow + GetBacklogRate(_backlog.Age, secondsMin: InputWindow);
         if (!IsDraining) return inWindow;
         return Math.Max(inWindow, (_input - _drainStart.Input) / Math.Max(now - _drainStart.At, AverageMin));

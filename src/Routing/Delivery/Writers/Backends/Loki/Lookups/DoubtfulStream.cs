@@ -2,24 +2,24 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 
-/// <summary>A stream of a push whose outcome is unknown, and the span of its entries.</summary>
-/// <param name="labels">Those with a value: Loki drops the others.</param>
+/// <summary>A stream of a push whose outcome is unknown, with the time range of its entries.</summary>
+/// <param name="labels">The labels with a non-empty value. Loki drops the others.</param>
 internal sealed class DoubtfulStream(IReadOnlyDictionary<string, string> labels)
 {
     public IReadOnlyDictionary<string, string> Labels => labels;
 
-    /// <summary>Names of the labels, sorted: streams with the same ones are asked for together.</summary>
+    /// <summary>The sorted label names. Streams with the same names are queried together.</summary>
     public string Signature { get; } = string.Join(',', labels.Keys.Order(StringComparer.Ordinal));
 
     public int Entries { get; private set; }
 
-    /// <summary>Oldest entry, ns since the epoch.</summary>
+    /// <summary>The oldest timestamp, in Unix nanoseconds.</summary>
     public long From { get; private set; } = long.MaxValue;
 
-    /// <summary>Newest entry, ns since the epoch.</summary>
+    /// <summary>The newest timestamp, in Unix nanoseconds.</summary>
     public long Until { get; private set; } = long.MinValue;
 
-    /// <returns>Null when the text names no stream.</returns>
+    /// <returns>Null if the text is malformed, or has no label with a value.</returns>
     public static DoubtfulStream? Parse(ReadOnlySpan<byte> text)
     {
         var parsed = new List<Label>();
@@ -37,8 +37,9 @@ internal sealed class DoubtfulStream(IReadOnlyDictionary<string, string> labels)
         Until = Math.Max(Until, timestamp);
     }
 
-    /// <summary>Whether an answer's labels are those of this stream, save what Loki adds.</summary>
-    /// <param name="more">Takes what else there is: metadata, where the answer does not keep it apart.</param>
+    /// <summary>Whether the labels in a query result include all labels of this stream.</summary>
+    /// <param name="more">Receives the result's other labels, except those that Loki adds. They include structured
+    /// metadata, if the result does not list it separately.</param>
     public bool IsNamedBy(IReadOnlyDictionary<string, string> answered, Dictionary<string, string> more)
     {
         more.Clear();

@@ -14,18 +14,18 @@ internal static class LokiLabels
     private const string UnknownService = "unknown_service";
     private const string TimeShard = "__time_shard__";
 
-    /// <summary>Structured metadata, which an answer can have among the labels.</summary>
+    /// <summary>Structured metadata that Loki adds, which a query result can list among the labels.</summary>
     private const string DetectedLevel = "detected_level";
 
     public static bool IsShard(string name) => name is AnswerText.StreamShardLabel or TimeShard;
 
-    /// <param name="sentValues">Of the labels of a stream without <c>service_name</c>.</param>
-    /// <returns>The values that Loki can give that label.</returns>
+    /// <param name="sentValues">The label values of a stream that was sent without <c>service_name</c>.</param>
+    /// <returns>The values that Loki can give to <c>service_name</c>.</returns>
     public static IEnumerable<string> ListServiceNames(IEnumerable<string> sentValues) =>
         sentValues.Append(UnknownService);
 
     /// <summary>Whether Loki can add the label by itself.</summary>
-    /// <param name="sentValues">Of the labels that the stream was sent with.</param>
+    /// <param name="sentValues">The label values that the stream was sent with.</param>
     public static bool IsAdded(string name, string value, IEnumerable<string> sentValues) =>
         name.StartsWith("__", StringComparison.Ordinal)
         || name == DetectedLevel

@@ -6,11 +6,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 
-/// <summary>The three answers of a lookup, as places of lines.</summary>
-/// <param name="Unknown">Loki cannot show them yet, or cannot be asked.</param>
+/// <summary>The result of a lookup: the indexes of the lines that are present, absent or unknown.</summary>
+/// <param name="Unknown">Lines that Loki cannot show yet, or that could not be queried.</param>
 internal sealed record LinePresence(int[] Present, int[] Absent, int[] Unknown);
 
-/// <summary>Repeats the queries of a <see cref="Reconciliation"/> that fail, and shows why the lane waits.</summary>
+/// <summary>Runs the queries of a <see cref="Reconciliation"/> for a lane. It retries failed queries, and shows the
+/// cause of the wait in the lane's status.</summary>
 internal sealed class LokiLookup(BackendContext lane, IPushPort port) : ILookup
 {
     private readonly Reconciliation _queries =
@@ -30,7 +31,7 @@ internal sealed class LokiLookup(BackendContext lane, IPushPort port) : ILookup
                 return lookup with { IsServerDown = true };
             if (tries == 1 || lookup.Outcome is not (LookupOutcome.Failed or LookupOutcome.Unreachable)) return lookup;
 
-            // Queries have connections of their own, which a load balancer closes as well.
+            // Queries use their own connections, which a load balancer may also close when idle.
             var wait = new PushStep.Wait(SettleTime, lookup.ToAnswer());
             await port.WaitAsync(wait with { IsFirstFailure = tries == Reconciliation.FailuresMax }, cancel);
         }
@@ -44,7 +45,8 @@ internal sealed class LokiLookup(BackendContext lane, IPushPort port) : ILookup
             var lookup = await FindAsync(body, hasFailed: false, cancel);
             if (lookup.Outcome == LookupOutcome.Found) return [];
             if (lookup.Outcome is LookupOutcome.Missing or LookupOutcome.Partly) return (lookup.Rest ?? body).Places;
-            if (lookup.IsNotFound) TurnOff(lookup); // it has just answered a push
+            // The endpoint has just answered a push, so a 404 means that it serves no queries.
+            if (lookup.IsNotFound) TurnOff(lookup);
             if (!lookup.IsServerDown) break;
 
             var delay = backoff.Delay(failures, lane.Random);

@@ -19,36 +19,36 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 internal sealed class Reconciliation(
     LaneKey lane, EndpointSettings endpoint, string tenant, LookupEvents events, SnappyEncoders encoders)
 {
-    // A push of unknown outcome is left alone for twice the shortest backoff, by default a second: an answer of 500, or
-    // a broken connection, may come while the endpoint is still storing it.
+    // A push with an unknown outcome is looked up after twice the minimum backoff, which is a second by default. A 500
+    // or a broken connection can occur while the endpoint is still storing the push.
     private const int SettleBackoffs = 2;
 
     private static readonly TimeSpan SettleTimeMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>Lookups in a row that may fail; then the push is sent again as it is.</summary>
+    /// <summary>The most consecutive lookups that may fail. The push is then sent again unchanged.</summary>
     public const int FailuresMax = 3;
 
     public const int PushBytesMax = ILookup.BytesMax;
 
-    /// <summary>Queries that a lookup may take, pages included.</summary>
+    /// <summary>The most queries of one lookup, counting each page.</summary>
     public const int QueriesMax = 32;
 
-    /// <summary>Bytes of all answers of a lookup.</summary>
+    /// <summary>The most bytes of all responses of one lookup.</summary>
     public const int AnswerBytesMax = 16 * 1024 * 1024;
 
-    /// <summary>Entries of a page: what Loki allows by default.</summary>
+    /// <summary>The most entries of a page, which is Loki's default limit.</summary>
     public const int PageEntriesMax = 5000;
 
-    // A page is asked for as large as what is sought and some company of it; tiny ones would only take more queries.
+    // A page is sized for the sought entries and as many others. Smaller pages than this would only take more queries.
     private const int PageEntriesMin = 100;
 
-    // How Loki refuses a page: "limit > max_entries_limit_per_query (5000 > 1000)".
+    // Loki's error for a page that is too large: "limit > max_entries_limit_per_query (5000 > 1000)".
     private const string LimitRefusal = "limit > max_entries_limit";
 
     private readonly LookupMetrics _metrics =
         events.LookupMetricsOf(lane.Destination, endpoint.Host, tenant);
 
-    /// <summary>How long a push of unknown outcome is left alone before it is looked up.</summary>
+    /// <summary>The wait before a push with an unknown outcome is looked up.</summary>
     public TimeSpan SettleTime { get; } =
         endpoint.BackoffMin * SettleBackoffs < SettleTimeMax ? endpoint.BackoffMin * SettleBackoffs : SettleTimeMax;
 
@@ -56,13 +56,13 @@ internal sealed class Reconciliation(
 
     public bool IsOn => Access is { IsOn: true } && endpoint.GetRule(tenant) == TenantRule.Send;
 
-    /// <summary>The endpoint is a Weir store, which hides no old entries.</summary>
+    /// <summary>Whether the endpoint is a Weir store, which hides no old entries.</summary>
     public bool ShowsAllStored { get; private set; }
 
     private EndpointLookup? Access => endpoint.GetLookup(tenant);
 
     /// <summary>Looks up lines once, outside any push.</summary>
-    /// <returns>The places of those that were found; null if the endpoint does not tell.</returns>
+    /// <returns>The indexes of the lines that were found; null if the lookup failed or is disabled.</returns>
     public static async ValueTask<int[]?> FindPresentAsync(
         LaneKey lane, EndpointSettings endpoint, Fragment lines, WriterContext context, CancellationToken cancel)
     {
@@ -100,14 +100,14 @@ internal sealed class Reconciliation(
         }
     }
 
-    /// <summary>Leaves an endpoint alone for a while that takes pushes and has no route for queries.</summary>
+    /// <summary>Pauses the lookups for an endpoint that accepts pushes but has no route for queries.</summary>
     public void TurnOff(in Lookup lookup)
     {
         if (Access!.TurnOff())
             events.PushLookedUp(lane, lookup with { Outcome = LookupOutcome.Refused }, 0, 0, isOff: true);
     }
 
-    /// <returns>Null when all was asked; else why not.</returns>
+    /// <returns>Null if all queries succeeded. Otherwise the reason why the search stopped.</returns>
     private async ValueTask<Lookup?> SearchAsync(DoubtfulEntries entries, CancellationToken cancel)
     {
         var selectors = StreamSelectors.Of(entries.Streams);
@@ -138,7 +138,8 @@ internal sealed class Reconciliation(
                     return new Lookup(LookupOutcome.Failed, Detail: "the response is not a Loki query result");
                 Mark(entries, streams, page);
                 if (page.Count < limit) break;
-                // The last instant may have more than the page showed; a page of one instant alone cannot be passed.
+                // The next page starts at this page's last timestamp, so paging cannot advance if a full page has only
+                // one timestamp.
                 if (page.Until <= from) return new Lookup(LookupOutcome.SkippedOverLimit);
                 from = page.Until;
             }
@@ -172,7 +173,7 @@ internal sealed class Reconciliation(
             : new Lookup(LookupOutcome.Partly, entries.Missing(encoders));
     }
 
-    /// <returns>The page that the endpoint allows, where it refused one for being larger.</returns>
+    /// <returns>The page size that the endpoint allows, if it has rejected a larger one; otherwise null.</returns>
     private static int? AllowedEntries(in QueryAnswer answer)
     {
         if (answer.Status != 400 || !answer.Detail.Contains(LimitRefusal, StringComparison.Ordinal)) return null;
@@ -192,14 +193,14 @@ internal sealed class Reconciliation(
         _ => answer.Status switch
         {
             200 => null,
-            // The query or the moment, not the asking: its range, its size, the rate; a gateway that knows no route
-            // while it starts (404), a client that was cut off (499). Another try may have better luck.
+            // These statuses concern this query or this moment, not the permission to query: its range, size or rate, a
+            // gateway without a route while it starts (404), or a client that was cut off (499). A retry may succeed.
             400 or 404 or 408 or 413 or 422 or 425 or 429 or 499 or >= 500 and not 501 =>
                 new Lookup(LookupOutcome.Failed, Detail: LaneErrors.Describe(answer.Status, answer.Detail))
                 {
                     IsNotFound = answer.Status == 404 || AnswerText.IsWrongPath(answer.Detail),
                 },
-            // 401, 403, 405, 501, a redirect to a login page: it is not for us to read.
+            // 401, 403, 405, 501 or a redirect to a login page: queries are not allowed.
             _ => new Lookup(LookupOutcome.Refused, Detail: LaneErrors.Describe(answer.Status, answer.Detail)),
         },
     };

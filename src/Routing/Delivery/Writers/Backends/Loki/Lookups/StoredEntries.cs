@@ -3,16 +3,17 @@ using System.Text.Json;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 
-/// <param name="Timestamp">ns since the epoch.</param>
-/// <param name="Metadata">Empty where the answer does not keep it apart from the labels.</param>
+/// <param name="Timestamp">Nanoseconds since the Unix epoch.</param>
+/// <param name="Metadata">The structured metadata; empty if the response lists it among the labels.</param>
 internal readonly record struct StoredEntry(
     long Timestamp, string Line, IReadOnlyDictionary<string, string> Metadata);
 
-/// <summary>Entries of one stream, or of one stream and set of metadata, as an endpoint answers them.</summary>
+/// <summary>The entries that a query returned for one stream, or for one stream and set of metadata.</summary>
 internal sealed record StoredStream(IReadOnlyDictionary<string, string> Labels, IReadOnlyList<StoredEntry> Entries);
 
 /// <summary>A page of entries, read from the JSON of <c>query_range</c>.</summary>
-/// <param name="IsCategorized">Metadata stands beside each entry, not among the labels.</param>
+/// <param name="IsCategorized">Whether structured metadata is listed with each entry, instead of among the
+/// labels.</param>
 internal sealed record StoredEntries(IReadOnlyList<StoredStream> Streams, bool IsCategorized)
 {
     // data > result > stream > values > value > metadata, and room for what newer versions nest.
@@ -24,10 +25,10 @@ internal sealed record StoredEntries(IReadOnlyList<StoredStream> Streams, bool I
 
     public int Count => Streams.Sum(stream => stream.Entries.Count);
 
-    /// <summary>Newest entry, ns since the epoch.</summary>
+    /// <summary>The newest timestamp, in Unix nanoseconds.</summary>
     public long Until => Streams.SelectMany(stream => stream.Entries).Max(entry => entry.Timestamp);
 
-    /// <returns>Null when it is not what Loki answers to a log query.</returns>
+    /// <returns>Null if the JSON is not a Loki response to a log query.</returns>
     public static StoredEntries? Read(ReadOnlyMemory<byte> json)
     {
         try
@@ -35,7 +36,8 @@ internal sealed record StoredEntries(IReadOnlyList<StoredStream> Streams, bool I
             using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = DepthMax });
             return Read(document.RootElement);
         }
-        // InvalidOperationException: an element of another kind, or a string that holds half a surrogate pair.
+        // JsonElement throws InvalidOperationException for an element of an unexpected type, or a string with half a
+        // surrogate pair.
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException
             or FormatException or KeyNotFoundException)
         {

@@ -5,13 +5,14 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 
-/// <summary>Writes few selectors for many streams: those with the same label names are asked for at once, each label by
-/// its value or by all of its values.</summary>
-/// <remarks>What a selector matches beyond its streams costs only time: answers are compared label by label.</remarks>
+/// <summary>Builds a few selectors that cover many streams. Streams with the same label names share a selector, which
+/// matches each label by its value or a list of values.</summary>
+/// <remarks>If a selector also matches other streams, that costs only time, because results are compared label by
+/// label.</remarks>
 internal static class StreamSelectors
 {
-    /// <summary>Characters of a selector at the most: three times as many in a URL still pass the 8 KiB that proxies
-    /// take.</summary>
+    /// <summary>The maximum length of a selector. Even if URL encoding triples it, it stays below the 8 KiB that
+    /// proxies accept.</summary>
     public const int SelectorCharactersMax = 2048;
 
     public static IReadOnlyList<(string Selector, IReadOnlyList<DoubtfulStream> Streams)> Of(
@@ -35,7 +36,7 @@ internal static class StreamSelectors
             return;
         }
 
-        // One stream with labels that long: the longest may be left out, for a selector only has to match enough.
+        // If a single stream is too long, drop its longest matchers. A selector may match more streams than needed.
         while (Length(matchers) > SelectorCharactersMax && matchers.Count > 1)
             matchers.Remove(matchers.MaxBy(matcher => matcher.Length)!);
         selectors.Add(($"{{{string.Join(',', matchers)}}}", streams));
