@@ -96,7 +96,7 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
     public void Confirm(ConfirmedLetter confirmed, SpoolChange change)
     {
         var (id, letter) = confirmed.Before;
-        // SQLite gives the id of a removed letter to the next one.
+        // Do nothing if the letter was removed or changed after it was looked up.
         using (var same = database.Query("SELECT 1 FROM dead_letters WHERE id = ?1 AND at = ?2 AND body = ?3"))
             if (!same.Bind(1, id).Bind(2, letter.At.ToUnixTimeMilliseconds()).Bind(3, letter.Body.Span).Step()) return;
 

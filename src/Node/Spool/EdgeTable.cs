@@ -15,7 +15,7 @@ internal sealed class EdgeTable
     /// MB.</summary>
     private const int EdgesMax = 2 * StreamTable.StreamsMax;
 
-    /// <summary>An edge is dropped between one and two such periods after its last entry.</summary>
+    /// <summary>An edge is dropped after it has been idle for one to two times this period.</summary>
     private const long IdleNanoseconds = 300 * UnixNanoseconds.PerSecond;
 
     private readonly Dictionary<StreamHour, (StreamEdge Edge, long AddedAt)> _edges = [];

@@ -138,7 +138,7 @@ internal sealed class SegmentStore : IDisposable
 
     /// <summary>Frees the newest file when nobody needs its records, without the space that a new file would need. Call
     /// it only after a durable commit.</summary>
-    /// <remarks>Nothing is appended to it again, because its ids were used.</remarks>
+    /// <remarks>Nothing is appended to the file again, because its offsets were already used as fragment ids.</remarks>
     /// <exception cref="IOException">The disk failed.</exception>
     public void EmptyIdle()
     {

@@ -7,7 +7,7 @@ internal static class SpoolLock
     private const string Name = "lock";
 
     /// <summary>Checks that no other process uses the spool, if there is one. Changes nothing.</summary>
-    /// <exception cref="SpoolException">Another process uses it.</exception>
+    /// <exception cref="SpoolException">Another process is using the spool.</exception>
     public static void Check(string directory)
     {
         if (File.Exists(Path.Combine(directory, Name))) Take(directory).Dispose();

@@ -26,8 +26,8 @@ internal readonly record struct LostFragment(long Id, string Reason, string File
 }
 
 /// <summary>A fragment that a lane needs.</summary>
-/// <param name="Length">Bytes of its record.</param>
-/// <param name="Account">The ledger's account of its lines.</param>
+/// <param name="Length">The size of the fragment's record in its segment.</param>
+/// <param name="Account">The ledger account of the fragment's lines.</param>
 /// <param name="Hour">The hour of the account.</param>
 /// <param name="Source">The source of the account.</param>
 internal readonly record struct OwedFragment(long Id, int Length, long Account, long Hour, string Source);

@@ -146,7 +146,7 @@ internal static class SpoolSchema
     public static void Finish(SqliteDatabase database) => database.Execute($"PRAGMA user_version = {Layout.Version}");
 
     /// <summary>Checks the file's structure, and that its rows refer to each other correctly.</summary>
-    /// <exception cref="DatabaseException">It is damaged.</exception>
+    /// <exception cref="DatabaseException">The index is damaged.</exception>
     public static void Check(SqliteDatabase database)
     {
         var structure = database.Text("PRAGMA quick_check(1)");

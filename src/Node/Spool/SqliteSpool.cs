@@ -317,7 +317,7 @@ public sealed class SqliteSpool : ISpool
         return backlogs;
     }
 
-    /// <summary>Fragments that may have been sent from a lane stay in doubt in the lanes that get them.</summary>
+    /// <summary>Moves or revises a lane's backlog. Fragments in doubt stay in doubt in their new lanes.</summary>
     private void Reroute(LaneKey source, string[] endpoints, Action<FragmentTable, SpoolChange> write)
     {
         lock (_writing)

@@ -204,7 +204,7 @@ internal sealed class StreamTable
                 GROUP BY stream ORDER BY max(hour) LIMIT {StreamsMax / 10})
             """);
         MoveToOthers("stream > 0 AND stream NOT IN (SELECT id FROM streams)", hour);
-        Edges.Clear(); // the ids of those streams can be used again
+        Edges.Clear(); // some edges belong to the removed streams
         _rows = Unknown;
     }
 

@@ -6,7 +6,8 @@ namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>The state that all endpoints and tenants of one audit share.</summary>
 /// <param name="Counts">The nodes' stream counts at the start of the audit.</param>
-/// <param name="ReadsAll">Compare the timestamps of every hour, and not only of those whose counts differ.</param>
+/// <param name="ReadsAll">Whether to compare the timestamps of every hour, and not only of hours whose counts
+/// differ.</param>
 internal sealed record AuditScope(FleetCounts Counts, bool ReadsAll, AuditQueries Queries)
 {
     /// <summary>Fetches new counts from the nodes, for the hours that may have received more lines.</summary>

@@ -35,7 +35,7 @@ internal sealed record EndpointCoverage(
         FormerTenants.Where(one => hour * HourMs <= one.UntilMs).Select(one => one.Id).Distinct();
 
     /// <summary>Why the lines that a node counted in an hour may have been delivered elsewhere.</summary>
-    /// <returns>Null if they were all meant for this endpoint.</returns>
+    /// <returns>Null if all these lines were sent to this endpoint.</returns>
     public string? FindDoubt(StreamCounts node, int hour)
     {
         if (IsBefore(ChangedAtMs) && MovedFrom is not null)

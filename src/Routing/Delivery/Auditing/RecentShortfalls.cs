@@ -25,7 +25,8 @@ internal sealed class RecentShortfalls
     public IEnumerable<AuditShortfall> List(DateTimeOffset now) =>
         _shortfalls.Where(shortfall => (now - shortfall.FoundAt).Duration() < SpoolLosses.ShownFor);
 
-    /// <param name="completeSince">The audit compared every line from this time on; null if it left some out.</param>
+    /// <param name="completeSince">The time from which the audit compared every line; null if it left some lines
+    /// out.</param>
     public void Record(IReadOnlyList<AuditShortfall> found, DateTimeOffset? completeSince, DateTimeOffset now)
     {
         lock (_gate)
@@ -40,7 +41,8 @@ internal sealed class RecentShortfalls
         }
     }
 
-    /// <summary>Only finding the lines clears a proven loss. A later backlog or discard does not explain it.</summary>
+    /// <summary>Returns the part of an earlier proven loss that a later audit still cannot find. A later backlog or
+    /// discard does not explain such a loss.</summary>
     /// <param name="found">The shortfalls of a later audit that covers the period of the earlier one.</param>
     private static AuditShortfall? KeepProvenLoss(AuditShortfall earlier, IReadOnlyList<AuditShortfall> found)
     {

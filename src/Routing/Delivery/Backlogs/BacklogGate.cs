@@ -144,7 +144,7 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
         return null;
     }
 
-    /// <summary>Call it under the lock.</summary>
+    /// <summary>Returns the waiters of a key, and creates them if necessary. Call it under the lock.</summary>
     private Waiters GetWaiters(FragmentKey key)
     {
         if (!_waiting.TryGetValue(key, out var waiters)) _waiting[key] = waiters = new(new PauseGate(isDown: true), []);

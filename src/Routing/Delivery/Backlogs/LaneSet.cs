@@ -209,7 +209,7 @@ internal sealed class LaneSet(
     }
 
     /// <summary>Adds a durable fragment to the lane of each of its endpoints.</summary>
-    /// <param name="isInDoubt">Its entries may have been pushed as part of another fragment.</param>
+    /// <param name="isInDoubt">Whether the fragment's entries may have been pushed as part of another fragment.</param>
     public void Add(Fragment fragment, bool isInDoubt)
     {
         var (destination, tenant, partition) = fragment.Key;

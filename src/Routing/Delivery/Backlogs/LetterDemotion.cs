@@ -70,7 +70,7 @@ internal sealed class LetterDemotion(
         _ => false,
     };
 
-    /// <returns>Null if the letter is gone, or has to stay as it is.</returns>
+    /// <returns>Null if the letter no longer exists, or must keep its labels.</returns>
     private async ValueTask<GuardedLetter?> FindAsync(long id, CancellationToken cancel)
     {
         var found = await spool.ListDeadLettersAsync(id - 1, 1, cancel);

@@ -13,13 +13,14 @@ namespace Weir.Routing.Delivery.Backlogs;
 /// longer.</summary>
 internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, LaneSet lanes, WriterContext context)
 {
-    /// <summary>Letters that are read at once, each with its body.</summary>
+    /// <summary>The number of dead letters that are read at once, each with its body.</summary>
     private const int PageLetters = 8;
 
-    /// <summary>Compressed bytes of one lookup, so that it fits into a message to a writer.</summary>
+    /// <summary>The most compressed bytes of one lookup, so that it fits into a message to a writer.</summary>
     private const int LookupBytesMax = 60 * 1024;
 
-    /// <summary>A resend has to answer its operator within a few seconds.</summary>
+    /// <summary>The time limit for the lookups before a resend, which has to answer its operator within a few
+    /// seconds.</summary>
     private static readonly TimeSpan ResendTimeMax = TimeSpan.FromSeconds(3);
 
     // A letter is looked up again whenever its age has doubled, within these limits.
@@ -29,7 +30,8 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
     private readonly Signal _added = new();
     private Dictionary<long, DateTimeOffset> _dueAt = []; // When each letter is looked up next. Only the loop uses it.
 
-    /// <summary>Call it for each new dead letter, on any thread.</summary>
+    /// <summary>Schedules a lookup if Loki may have the letter's lines. Call it for each new dead letter, on any
+    /// thread.</summary>
     public void Note(DeadLetter letter)
     {
         if (MayBeStored(letter)) _added.Set();
@@ -95,7 +97,7 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
         {
             foreach (var stored in page.Where(stored => MayBeStored(stored.Letter)))
             {
-                // The spool uses the ids of removed letters again.
+                // The key combines the letter's id and its time.
                 var key = stored.Id ^ (stored.Letter.At.ToUnixTimeMilliseconds() << 20);
                 var now = context.Time.GetUtcNow();
                 dueAt[key] = _dueAt.GetValueOrDefault(key);

@@ -47,7 +47,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     public TimeProvider Time => context.Time;
 
-    /// <summary>Null with RabbitMQ, whose queues keep no order between partitions.</summary>
+    /// <summary>The node's side lanes; null with RabbitMQ, whose queues keep no order between partitions.</summary>
     public SideLanes? SideLanes { get; init; }
 
     /// <summary>The current settings. A reload replaces the object, so inlets detect a change by comparing
@@ -270,7 +270,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         LedgerNotes.Came(batch, id, tenant, entries, bytes);
 
     /// <summary>Counts entries of a batch that a rule drops.</summary>
-    /// <param name="hadCome">Whether <see cref="Came"/> has counted them.</param>
+    /// <param name="hadCome">Whether <see cref="Came"/> has already counted these entries in the ledger.</param>
     /// <param name="only">The name of the only endpoint for which the entries are dropped; empty for all
     /// endpoints.</param>
     public void Drop(

@@ -12,7 +12,7 @@ internal readonly record struct FinalLabels(LabelSet Visible, string Tenant)
     public const string TenantLabel = "__tenant_id__";
 
     /// <param name="labels">Labels from the last component.</param>
-    /// <param name="external">Added when an entry does not have them.</param>
+    /// <param name="external">The external labels, which are added unless the entry already has them.</param>
     /// <param name="sets">The node's table of label sets.</param>
     public static FinalLabels Of(LabelSet labels, IReadOnlyList<Label> external, TenantChoice choice, LabelSets sets)
     {

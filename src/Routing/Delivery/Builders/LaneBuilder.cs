@@ -191,7 +191,6 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         _barrier.Remove(this);
     }
 
-    /// <summary>Call it after <see cref="StopAsync"/>.</summary>
     public void Dispose() => _givenUp.Dispose();
 
     private void Abandon(BuilderMessage message)

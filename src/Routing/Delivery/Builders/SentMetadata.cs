@@ -14,7 +14,8 @@ internal sealed class SentMetadata(TimeProvider time)
     private long _interval;
 
     /// <summary>Adds the metadata that is due to the samples.</summary>
-    /// <param name="metadata">As in <see cref="Weir.Protocol.Batches.SampleBatch.Metadata"/>.</param>
+    /// <param name="metadata">The encoded metric metadata, from
+    /// <see cref="Weir.Protocol.Batches.SampleBatch.Metadata"/>.</param>
     public void AddTo(EncodedPart part, ReadOnlySpan<byte> metadata, TimeSpan each)
     {
         lock (_gate)

@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>Where one inlet sends the entries of a label set. Only the loop of its source uses it.</summary>
+/// <summary>The final labels and the builder for one label set of one inlet. Only the source's loop uses it.</summary>
 /// <param name="shared">The builder for the shared lane; null if the entries have no labels.</param>
 internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
 {

@@ -8,7 +8,7 @@ namespace Weir.Routing.Delivery.Cardinality;
 
 /// <summary>Finds the metric with the most refused series of a tenant, and its label with the most new values.
 /// </summary>
-/// <remarks>Not thread-safe. Times are those of the monotonic clock.</remarks>
+/// <remarks>Not thread-safe. Times are readings of the monotonic clock.</remarks>
 /// <param name="countsLabels">Whether to estimate the number of values of each label, which costs 8 KiB per
 /// label.</param>
 internal sealed class SeriesGrowth(bool countsLabels)

@@ -8,7 +8,7 @@ public enum SeriesGuardAction
     /// <summary>Their samples are dropped and counted.</summary>
     Drop,
 
-    /// <summary>They are sent, and reported as a problem.</summary>
+    /// <summary>The new series are sent, and reported as a problem.</summary>
     Warn,
 }
 

@@ -162,7 +162,7 @@ internal sealed class SeriesLimiter(
 
         public SeriesSet Known { get; }
 
-        /// <summary>Null unless series were refused lately.</summary>
+        /// <summary>Finds the cause of recent rejections; null unless series were recently rejected.</summary>
         public SeriesGrowth? Growth { get; set; }
 
         /// <summary>Whether the tenant had samples in the current minute.</summary>

@@ -10,7 +10,7 @@ namespace Weir.Routing.Delivery.Counting;
 /// service writes lines.</param>
 internal readonly record struct KindKey(int Version, ulong? Fingerprint, string Service)
 {
-    /// <summary>Null if the node or the evaluator runs 0.5.0.</summary>
+    /// <summary>The fields that follow the fingerprint; null if the node or the evaluator runs 0.5.0.</summary>
     public KindDetails? Details { get; init; }
 
     /// <summary>A Compose project or a namespace. "" if the lines have none, and from a node before 0.10.0.</summary>

@@ -10,7 +10,7 @@ internal readonly record struct EntryOrigin(string Destination, string Tenant, u
 /// while holding <see cref="Gate"/>.</summary>
 internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedKinds service)
 {
-    /// <summary>A larger buffer is released with its entry.</summary>
+    /// <summary>A buffer above this size is released when its entry ends.</summary>
     private const int KeptBytesMax = 1024;
 
     private EntryReader _reader;

@@ -106,7 +106,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     public override async ValueTask DisposeAsync()
     {
-        // In this order, because a writer's own last lines can go through its own endpoints.
+        // Remove the local delivery first, because a writer's own last lines can go through its own endpoints.
         await Delivery.RemoveAsync(Id, CancellationToken.None);
         if (writers is not null) await writers.RemoveAsync(Id, CancellationToken.None);
         foreach (var (_, settings, _) in _endpoints) Close(settings);

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>What all endpoints have in common.</summary>
+/// <summary>The options that all endpoints have in common.</summary>
 public interface IEndpointOptions
 {
     /// <summary>URL for pushes. It is used unchanged, with its path.</summary>

@@ -62,8 +62,8 @@ internal static class RoleWarnings
         yield return areShared ? fault.With("is_shared", true) with { Level = FaultLevel.Note } : fault;
     }
 
-    /// <param name="collects">The writer has data of its own for this destination, so its limits have an
-    /// effect.</param>
+    /// <param name="collects">Whether the writer collects data of its own for this destination, so that its limits have
+    /// an effect.</param>
     /// <returns>Null if all settings have an effect.</returns>
     public static Fault? FindOnWriter(object options, bool collects)
     {

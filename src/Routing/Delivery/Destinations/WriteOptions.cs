@@ -172,7 +172,8 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Block("backlog")]
     public BacklogOptions? Backlog { get; init; }
 
-    /// <summary>Set in the copy that is made for one tenant: the address and credentials of its queries.</summary>
+    /// <summary>The address and credentials for one tenant's queries. It is set only in the copy of the options that is
+    /// made for that tenant.</summary>
     internal LookupAddress? TenantLookup { get; init; }
 
     /// <inheritdoc/>

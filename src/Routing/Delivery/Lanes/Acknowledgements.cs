@@ -7,7 +7,8 @@ internal static class Acknowledgements
 {
     /// <param name="letters">The dead letters. Each one's entries are deducted from a fragment with the same
     /// account.</param>
-    /// <param name="outcomeOf">As in <see cref="ILaneQueue.Acknowledge"/>.</param>
+    /// <param name="outcomeOf">Returns the ledger outcome of a fragment that was not sent. See
+    /// <see cref="ILaneQueue.Acknowledge"/>.</param>
     /// <returns>One acknowledgement for each fragment, in the same order.</returns>
     public static List<Acknowledgement> Create(
         string endpoint, List<Fragment> fragments, IReadOnlyList<DeadLetter> letters,

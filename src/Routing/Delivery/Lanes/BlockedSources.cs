@@ -8,7 +8,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Reports which lanes block which sources: to health, status, metrics and the log.</summary>
 internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
 {
-    // A slow lane with a small max_bytes blocks and releases its sources all the time.
+    // The minimum gap between log lines, because a slow lane with a small max_bytes blocks and releases its sources all
+    // the time.
     private static readonly TimeSpan LogGapMin = TimeSpan.FromMinutes(5);
 
     // While the spool fills, sources are released a few times as their batches shrink by compression.

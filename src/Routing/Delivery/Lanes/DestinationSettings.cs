@@ -34,7 +34,7 @@ public sealed record EndpointSettings
     /// <summary>The most bytes of lines in one push. A single larger entry is still sent.</summary>
     public int BatchBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>Longest wait of an entry for its fragment to fill.</summary>
+    /// <summary>The longest time that an entry waits for its fragment to fill.</summary>
     public TimeSpan BatchWait { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The timeout of one push request.</summary>

@@ -20,14 +20,14 @@ internal sealed record SourceBacklog(string Source, long Bytes, TimeSpan Age)
 
 /// <summary>The queue of one endpoint and tenant, as its writer sees it. It is filled from the spool of this node or
 /// from a shard of the cluster.</summary>
-/// <remarks>It has one writer. Each fragment that is taken is acknowledged or given back exactly once.</remarks>
+/// <remarks>A queue has one writer. Each fragment that is taken is acknowledged or given back exactly once.</remarks>
 internal interface ILaneQueue
 {
     LaneKey Key { get; }
 
     bool IsEmpty { get; }
 
-    /// <summary>Entries that the endpoint refused, counted over all writers of the lane.</summary>
+    /// <summary>The entries that the endpoint has rejected, counted over all writers of the lane.</summary>
     LaneRefusals Refusals { get; }
 
     /// <inheritdoc cref="SourceBacklog.AddedBytes"/>

@@ -55,7 +55,7 @@ internal sealed class LagTracker(TimeProvider time)
         Trend = LagTrend.None;
     }
 
-    /// <param name="isTroubled">Pushes have failed or were throttled lately.</param>
+    /// <param name="isTroubled">Whether pushes have recently failed or been throttled.</param>
     public void Update(long backlogBytes, TimeSpan lag, bool isTroubled)
     {
         if (IsSampleDue) _samples.Add(new Sample(time.GetTimestamp(), backlogBytes));

@@ -13,7 +13,8 @@ internal sealed class SpilledStreams
     /// <summary>The memory for a fragment's record and for a section, as a number of elements.</summary>
     private const int FragmentCost = 8, SectionCost = 5;
 
-    /// <summary>Smaller fragments come from a slow source, so decoding them costs little in total.</summary>
+    /// <summary>Smaller fragments are not remembered: they come from a slow source, so decoding them costs little in
+    /// total.</summary>
     private const int FragmentBytesMin = 32 * 1024;
 
     private readonly Queue<Spilled> _fragments = new();

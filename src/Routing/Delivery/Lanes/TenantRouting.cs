@@ -22,7 +22,8 @@ internal sealed record TenantRouting(IReadOnlySet<string> Listed, TenantRule Oth
 {
     public static TenantRouting SendAll { get; } = new(new HashSet<string>(), TenantRule.Send);
 
-    /// <summary>Tenants whose entry cannot be used, as lanes name them.</summary>
+    /// <summary>The tenants whose entry cannot be used. It includes "" if the endpoint's own <c>tenant_id</c> is one of
+    /// them.</summary>
     public IReadOnlySet<string> Held { get; init; } = FrozenSet<string>.Empty;
 
     public TenantRule GetRule(string tenant) =>

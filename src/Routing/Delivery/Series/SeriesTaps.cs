@@ -3,8 +3,8 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Series;
 
-/// <summary>A batch as a destination sends it. Valid only during the call that receives it.</summary>
-/// <param name="Endpoint">The only endpoint that gets it; "" for all.</param>
+/// <summary>A batch of samples as a destination sends it. It is valid only during the call that receives it.</summary>
+/// <param name="Endpoint">The only endpoint that gets the batch; empty for all endpoints.</param>
 /// <param name="Labels">The final labels of each sample.</param>
 /// <param name="Targets">For each sample, an index into <paramref name="Tenants"/>; negative if it is dropped.</param>
 internal sealed record SentSamples(

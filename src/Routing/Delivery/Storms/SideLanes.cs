@@ -14,7 +14,7 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
 {
     public const long ThresholdMin = 64 * 1024;
 
-    // One second of a tenant's default rate in Loki.
+    // 4 MiB, which is one second of a tenant's default rate limit in Loki.
     private const long ThresholdDefault = 4L << 20;
 
     // The threshold is at most a sixteenth of the spool or backlog limit, because the start of a storm stays in the
@@ -57,7 +57,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
     /// <summary>The upper bound of the threshold. Simulations lower it, so that a few lines make a storm.</summary>
     public long ThresholdMax { get; set; } = ThresholdDefault;
 
-    /// <summary>Bytes of lines in a shared lane from which its heavy streams are moved.</summary>
+    /// <summary>The backlog of a shared lane, in bytes of lines, from which its heavy streams are moved to side
+    /// lanes.</summary>
     public long GetThreshold(string destination)
     {
         var limit = spool.Usage.BytesMax;

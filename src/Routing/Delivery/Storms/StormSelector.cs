@@ -9,7 +9,7 @@ namespace Weir.Routing.Delivery.Storms;
 /// <summary>Writes a stream selector that matches heavy streams, and none of the known others.</summary>
 internal static class StormSelector
 {
-    /// <summary>Percent-encoded, it still fits in a request line of 8 KiB.</summary>
+    /// <summary>The maximum length of a selector. Percent-encoded, it still fits in a request line of 8 KiB.</summary>
     public const int LengthMax = 2000;
 
     /// <param name="omitted">Labels that the streams do not have yet where the selector is applied.</param>

@@ -163,7 +163,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     }
 
     /// <summary>Holds back new lines for a side lane until <see cref="EndClosing"/>.</summary>
-    /// <returns>False while lines are on their way to its builders.</returns>
+    /// <returns>False while lines are on their way to the side lane's builders.</returns>
     public bool TryBeginClosing(SideLane side)
     {
         lock (_gate)
@@ -176,7 +176,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     }
 
     /// <summary>Only the first call after <see cref="TryBeginClosing"/> has an effect.</summary>
-    /// <param name="isEmpty">All lines of the side lane are settled, so its streams return to the shared lane.</param>
+    /// <param name="isEmpty">True if all lines of the side lane are settled, so that its streams return to the shared
+    /// lane.</param>
     public void EndClosing(bool isEmpty)
     {
         lock (_gate)

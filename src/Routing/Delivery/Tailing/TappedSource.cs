@@ -25,7 +25,7 @@ internal readonly record struct TappedLine(LabelSet Stream, long Timestamp, Line
 /// <summary>The current entry of one source in a tail. Callers hold <see cref="Gate"/>.</summary>
 internal sealed class TappedSource(string destination, string tenant, ulong key)
 {
-    /// <summary>A larger buffer is released after its entry.</summary>
+    /// <summary>A buffer above this size is released when its entry ends.</summary>
     private const int KeptBytesMax = 2048;
 
     private List<(TappedLine Line, int End)> _held = [];

@@ -9,7 +9,7 @@ namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Takes fragments from a lane until it is stopped. A writer pushes them to an endpoint, a forwarder hands
 /// them to the writers or the broker of a fleet.</summary>
-/// <remarks>After a fault it starts again with the fragments that were not acknowledged.</remarks>
+/// <remarks>After a fault, the runner starts again with the fragments that were not acknowledged.</remarks>
 /// <param name="role">The kind of runner, for the log and the actor tree.</param>
 /// <param name="endpoint">The endpoint that the runner pushes to; null for a forwarder, mover or discarder.</param>
 internal abstract class LaneRunner(

@@ -139,7 +139,7 @@ internal sealed class PushEntries
         foreach (var place in part) _refused.TryAdd(place, why);
     }
 
-    /// <summary>Takes back a refusal, because another request carries these entries.</summary>
+    /// <summary>Removes the rejection of entries, because another request will send them.</summary>
     public void Readmit(int[] part)
     {
         foreach (var place in part) _refused.Remove(place);
@@ -147,7 +147,7 @@ internal sealed class PushEntries
 
     public int[] NotRefused(int[] part) => Array.FindAll(part, place => !_refused.ContainsKey(place));
 
-    /// <summary>One dead letter for each account and answer.</summary>
+    /// <summary>Groups the rejected entries into one dead letter for each ledger account and rejection.</summary>
     public List<RejectedEntries> ListRefused() =>
     [
         .. _refused.Keys.Order().GroupBy(place => (_entries[place].Fragment.Account, Why: _refused[place]))

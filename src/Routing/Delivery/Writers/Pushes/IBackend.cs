@@ -47,14 +47,14 @@ internal interface IBackend
     bool IsStale(PushRequest request) => false;
 
     /// <summary>Counts requests that will be sent together against the backend's limits.</summary>
-    /// <returns>The wait before they may be sent.</returns>
+    /// <returns>The time to wait before the requests may be sent.</returns>
     TimeSpan Reserve(IReadOnlyList<PushPart> parts) => TimeSpan.Zero;
 
     /// <summary>Whether <see cref="SendApartAsync"/> should get the part instead of a plain attempt.</summary>
     bool ExpectsRejection(PushPart part) => false;
 
     /// <summary>Sends the entries that are likely to be rejected apart from the others.</summary>
-    /// <returns>Null, with nothing sent, if there are none.</returns>
+    /// <returns>Null, with nothing sent, if no entry is likely to be rejected.</returns>
     ValueTask<Conclusion?> SendApartAsync(PushPart part, CancellationToken cancel) => default;
 
     /// <summary>Joins stuck requests for one search.</summary>

@@ -90,7 +90,7 @@ internal sealed class PushPlan(PushContext context, PushResult result)
         var parallel = new List<PushPart>();
         var streams = new HashSet<int>();
         var countMax = context.Link.ParallelMax;
-        // Together they must neither time out on a slow link, nor exceed a tenant's burst.
+        // Parallel requests together must neither time out on a slow link, nor exceed a tenant's burst.
         var room = Math.Min(context.Link.BytesMax, RequestSizes.GetBytesMax(context.Endpoint));
         foreach (var part in _parts.Take(LookAheadMax))
         {

@@ -55,6 +55,7 @@ internal enum StopRule : byte
     /// <summary>The answers to the requests in flight.</summary>
     Answers,
 
-    /// <summary>Further requests too: those of a search, or of a push whose progress would be lost.</summary>
+    /// <summary>The responses, and further requests: those of a search, or of a push whose progress would be
+    /// lost.</summary>
     Requests,
 }

@@ -99,7 +99,7 @@ internal sealed class RequestAttempts
     /// <summary>Whether the endpoint has given its final response, so that no further attempt is planned.</summary>
     public bool IsAnswered => !AnswerTable.IsRetried(_decision.Verdict);
 
-    /// <summary>What is known so far. It is final at <see cref="PushStep.Finish"/>.</summary>
+    /// <summary>The outcome so far. It is final at <see cref="PushStep.Finish"/>.</summary>
     public Settlement Result => new(_decision, _answer.Status, _answer.Detail)
     {
         Rest = ReferenceEquals(_body.Pieces, _whole.Pieces) ? null : _body.Places,
@@ -163,7 +163,7 @@ internal sealed class RequestAttempts
 
     private void Send()
     {
-        // A search needs the answer to its test, whatever the size.
+        // Do not split the probe of a search: it needs a response, whatever its size.
         var mayBeSplit = _policy.Mode == RetryMode.UntilStuck && _body.CanBeSplit;
         if (mayBeSplit && _body.Facts.UncompressedLength > _context.Link.BytesMax)
         {

@@ -58,7 +58,8 @@ internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory me
     /// <summary>The entries of the streams that an answer names, and the others.</summary>
     protected virtual (int[] Named, int[] Others) SeparateNamed(int[] part, in Settlement answer) => ([], part);
 
-    /// <summary>Refuses entries, and remembers a stream that is refused by itself.</summary>
+    /// <summary>Marks entries as rejected. If they all belong to one stream, remembers that stream as
+    /// rejected.</summary>
     protected void Refuse(int[] part, in Settlement settled)
     {
         if (entries.ByStream(part) is [var only]) memory.NoteRefused(entries[only[0]].Stream);

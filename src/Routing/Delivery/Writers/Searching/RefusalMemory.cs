@@ -31,7 +31,7 @@ internal class RefusalMemory(TimeProvider time)
 
     public TimeProvider Time => time;
 
-    /// <summary>Whether the next push is likely to contain streams that the endpoint refuses.</summary>
+    /// <summary>Whether the next push is likely to contain streams that the endpoint rejects.</summary>
     public bool HasRecentRefusals => _refused.Count > 0 && time.GetElapsedTime(_refusedAt) < ExpectedFor;
 
     /// <summary>The recent response that reported the tenant's stream limit; null if there is none.</summary>

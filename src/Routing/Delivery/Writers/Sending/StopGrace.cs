@@ -9,7 +9,7 @@ internal sealed class StopGrace : IDisposable
 
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(50);
 
-    // Never disposed, because the check can still cancel it. It has no timer.
+    // Never disposed, because EndAsync can still cancel it. It has no timer, so nothing leaks.
     private readonly CancellationTokenSource _ended = new();
     private readonly CancellationTokenRegistration _registration;
     private volatile bool _isDisposed;

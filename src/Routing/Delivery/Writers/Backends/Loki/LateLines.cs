@@ -24,7 +24,8 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
 
     public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));
 
-    /// <summary>Call it for each answer of the search. Doubt about a part counts for the whole request.</summary>
+    /// <summary>Updates the doubt after each response of the search. Doubt about a part counts for the whole
+    /// request.</summary>
     public void NoteDoubt(in Settlement settled)
     {
         var combined = PushPart.Combine(_doubt, settled);

@@ -164,7 +164,7 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
     }
 
     /// <summary>Queries an accepted request that Loki may have sharded, and resends its missing lines.</summary>
-    /// <returns>Null if a query cannot tell.</returns>
+    /// <returns>Null if a query cannot determine which lines are stored.</returns>
     private async ValueTask<Conclusion?> VerifyAsync(
         ComposedRequest request, PushedStream stream, CancellationToken cancel)
     {

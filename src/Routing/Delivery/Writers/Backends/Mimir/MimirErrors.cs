@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Mimir;
 
-/// <summary>What Mimir has done with the request that it answers with an error id.</summary>
+/// <summary>What Mimir has done with a request, according to the error id in its response.</summary>
 internal enum MimirEffect : byte
 {
     /// <summary>The response has no known error id, or is not a 4xx.</summary>

@@ -23,7 +23,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
     /// unconfirmed.</summary>
     private const int CheckedSeriesMax = 10_000;
 
-    /// <summary>Resends of the whole part, each after a spot check, before every series gets its own request.</summary>
+    /// <summary>The most resends of the whole part, each after a spot check, before every series gets its own
+    /// request.</summary>
     private const int ResendsMax = 3;
 
     private readonly HashSet<int> _checked = []; // samples that had a request with only their series

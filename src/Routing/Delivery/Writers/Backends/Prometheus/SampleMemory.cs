@@ -4,7 +4,7 @@ using Weir.Routing.Delivery.Writers.Searching;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
-/// <summary>What a lane has learnt about a remote-write endpoint that rolls rejected requests back.</summary>
+/// <summary>What a lane has learned about a remote write endpoint that rolls rejected requests back.</summary>
 /// <remarks>This knowledge only decides which samples share a request. The endpoint still decides whether they are
 /// accepted.</remarks>
 internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)

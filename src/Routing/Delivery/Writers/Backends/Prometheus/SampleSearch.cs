@@ -71,7 +71,7 @@ internal sealed class SampleSearch : EntrySearch
         if (others.Length > 0)
             await SendInOrderAsync(isTracking ? _splits.GroupByOrder(others) : [others], isInDoubt: false, cancel);
 
-        // They are searched last, so that they cannot use up the steps that the ordinary series need.
+        // Search the suspects last, so that they cannot use up the steps that the ordinary series need.
         _rollback.IsRejectionExpected = true;
         await ResolveAsync(suspects, answer, cancel);
         await ProveRepeatedAsync(cancel);
@@ -198,7 +198,7 @@ internal sealed class SampleSearch : EntrySearch
     /// <returns>False, with nothing sent, if the order of the samples explains nothing.</returns>
     private async ValueTask<bool> TrySettleByOrderAsync(int[] part, Settlement answer, CancellationToken cancel)
     {
-        if (_isRetaken && answer.IsInDoubt) return false; // they may be overtaken because they are stored
+        if (_isRetaken && answer.IsInDoubt) return false; // they may be out of order because they are already stored
         var isOvertaken = SampleRefusal.IsOutOfOrder(answer) && _splits.AreOvertaken(part);
         var groups = _splits.GroupByOrder(part);
         if (!isOvertaken && (groups.Length == 1 || ++_orderSplits > OrderSplitsMax)) return false;
@@ -340,7 +340,7 @@ internal sealed class SampleSearch : EntrySearch
     {
         int[] byTime = [.. older.DistinctBy(TimeOf).OrderBy(TimeOf)];
         Settlement refusal = default;
-        var (low, high) = (0, byTime.Length); // before low they are too old, from high on they are not
+        var (low, high) = (0, byTime.Length); // Samples before low are too old, and samples from high on are not.
         for (var at = 0; low < high; at = (low + high) / 2)
         {
             var answer = await ProbeAsync([byTime[at]], cancel);

@@ -101,7 +101,7 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
         var traces = entries.All.GroupBy(place => ids[place]).ToList();
         var bytesPerTrace = (double)bytes / Math.Max(traces.Count, 1);
         var rate = _pace.GetRate(bytesPerTrace, Setting);
-        // At a high pace, larger requests keep the round trips from slowing it.
+        // At a high pace, use larger requests, so that round trips do not limit the rate.
         var size = (int)Math.Max(Math.Clamp(SecondsPerRequest * rate, TracesMin, TracesMax), rate);
         if (traces.Count <= size) return [new PacedRequest(whole.Fragments, traces.Count, bytesPerTrace)];
         return

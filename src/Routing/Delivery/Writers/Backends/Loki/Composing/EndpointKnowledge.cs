@@ -12,7 +12,8 @@ internal sealed record Departure(TimeSpan Wait, TimeSpan ProofWait, bool MayHide
 
 /// <summary>What this node has learned about a tenant's streams and limits at one Loki endpoint. All lanes of the
 /// tenant share it, because Loki's limits apply to their sum. Thread-safe.</summary>
-/// <remarks>It is not stored. After a restart every stream is new, and the limits are Loki's defaults.</remarks>
+/// <remarks>This state is only in memory. After a restart every stream is new, and the limits are Loki's
+/// defaults.</remarks>
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal sealed class EndpointKnowledge(TimeProvider time)
 {

@@ -27,7 +27,7 @@ internal sealed class RequestComposer
     /// nanoseconds.</summary>
     private const long Skew = 60 * UnixNanoseconds.PerSecond;
 
-    /// <summary>Entries this close to the age limit can pass it before they are sent. Nanoseconds.</summary>
+    /// <summary>Entries within this many nanoseconds of the age limit can exceed it before they are sent.</summary>
     private const long CutoffMargin = 10 * Skew;
 
     private readonly CompositionRules _rules;
@@ -63,7 +63,7 @@ internal sealed class RequestComposer
         }
         catch (InvalidDataException)
         {
-            // The endpoint will reject it.
+            // Fall through: the endpoint will reject the malformed fragment.
         }
 
         // A fragment is malformed, or does not match its declared counts. Send each fragment alone, so that it cannot

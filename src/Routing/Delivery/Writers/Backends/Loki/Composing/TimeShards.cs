@@ -15,7 +15,8 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
 {
     public const int Hour = 3600;
 
-    /// <summary>Late bytes of a stream in one push from which a few nodes together make Loki shard it.</summary>
+    /// <summary>A late stream with this many bytes in one push counts as heavy: a few nodes that send as much would
+    /// together make Loki shard it.</summary>
     public const int HeavyBytes = 256 * 1024;
 
     private const int Day = 24 * Hour;
