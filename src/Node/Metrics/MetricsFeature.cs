@@ -15,7 +15,7 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics;
 
-/// <summary>Exporters, and the scraping of them and of others.</summary>
+/// <summary>Registers the exporters, and the components that scrape, relabel and enrich metrics.</summary>
 internal sealed class MetricsFeature(HostNameForm hostNameForm) : Feature
 {
     private readonly ExporterPages _pages = new(hostNameForm);

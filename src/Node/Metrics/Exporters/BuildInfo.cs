@@ -3,13 +3,14 @@ using Weir.Protocol.Prometheus;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>The metric by which dashboards find exporters, <c>process_exporter_build_info</c>.</summary>
+/// <summary>Writes an exporter's build info metric, such as <c>process_exporter_build_info</c>, by which dashboards
+/// find exporters.</summary>
 internal static class BuildInfo
 {
-    /// <summary>Weir's own.</summary>
+    /// <summary>Weir's version.</summary>
     public static string Version { get; } = typeof(BuildInfo).Assembly.GetName().Version?.ToString(3) ?? "";
 
-    /// <param name="exporter">As the separate program names itself, <c>process_exporter</c>.</param>
+    /// <param name="exporter">The name of the original exporter, such as <c>process_exporter</c>.</param>
     public static void Write(ExpositionWriter page, string exporter)
     {
         var name = exporter + "_build_info";

@@ -4,8 +4,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>A <c>prometheus.exporter.…</c>: it exports one target, whose page this process writes itself.</summary>
-/// <param name="job">The target's <c>job</c>, <c>integrations/unix</c>.</param>
+/// <summary>The base of <c>prometheus.exporter.…</c> components that export one target, whose metrics this process
+/// generates itself.</summary>
+/// <param name="job">The target's <c>job</c> label, such as <c>integrations/unix</c>.</param>
 internal abstract class ExporterComponent<TOptions>(IComponentHost host, ExporterPages pages, string job)
     : Component<TOptions>(host)
     where TOptions : class
@@ -23,7 +24,7 @@ internal abstract class ExporterComponent<TOptions>(IComponentHost host, Exporte
     }
 
     /// <summary>Makes the exporter for these arguments.</summary>
-    /// <exception cref="ComponentException">They cannot work.</exception>
+    /// <exception cref="ComponentException">The arguments are unusable.</exception>
     protected abstract IMetricsExporter Create(TOptions options);
 
     /// <summary>Reports the health of the exporter that <see cref="Create"/> made last.</summary>

@@ -5,14 +5,14 @@ using Weir.Protocol.Prometheus;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>The exporters that run in this process, by the id of their component: scraped without a socket, and served
-/// by the admin endpoint.</summary>
+/// <summary>The exporters that run in this process, by component id. Their metrics pages are scraped without a socket,
+/// and also served by the admin API.</summary>
 internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Full)
 {
     /// <summary>The address of targets that are scraped in process, as Alloy names it.</summary>
     public const string Address = "alloy.internal:12345";
 
-    /// <summary>Where the paths of all pages begin.</summary>
+    /// <summary>The path prefix of all metrics pages.</summary>
     public const string Prefix = "/api/v0/component/";
 
     private const string Suffix = "/metrics";
@@ -25,7 +25,7 @@ internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Ful
     /// <summary>Where the page of a component is found, on the in-process address and the admin endpoint.</summary>
     public static string PathOf(string id) => Prefix + id + Suffix;
 
-    /// <returns>The component's id; "" when the path is none of a page.</returns>
+    /// <returns>The component's id, or "" if the path is not that of a metrics page.</returns>
     public static string IdOf(string path) =>
         path.StartsWith(Prefix, StringComparison.Ordinal) && path.EndsWith(Suffix, StringComparison.Ordinal)
         && path.Length > Prefix.Length + Suffix.Length ? path[Prefix.Length..^Suffix.Length] : "";
@@ -38,8 +38,8 @@ internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Ful
         ["job"] = job,
     };
 
-    /// <param name="id">The component's, <c>prometheus.exporter.unix.default</c>.</param>
-    /// <returns>Dispose it when the exporter ends.</returns>
+    /// <param name="id">The component's id, such as <c>prometheus.exporter.unix.default</c>.</param>
+    /// <returns>The registration. Dispose it when the exporter stops.</returns>
     public IDisposable Add(string id, IMetricsExporter exporter)
     {
         var one = new SemaphoreSlim(1, 1);
@@ -59,7 +59,7 @@ internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Ful
     }
 
     /// <summary>Adds an exporter that has a page for each target.</summary>
-    /// <returns>Likewise.</returns>
+    /// <returns>The registration. Dispose it when the exporter stops.</returns>
     public IDisposable Add(string id, IProber prober) => Add(id, async (query, page, cancel) =>
     {
         var found = new FamilyPage();
@@ -69,7 +69,7 @@ internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Ful
     });
 
     /// <summary>Writes the exporter's metrics as they are now, in the Prometheus text format.</summary>
-    /// <returns>Why there is no page; "" when it was written.</returns>
+    /// <returns>An error message, or "" if the page was written.</returns>
     public ValueTask<string> WriteAsync(
         string id, PageQuery query, IBufferWriter<byte> destination, CancellationToken cancel) =>
         _pages.TryGetValue(id, out var page)

@@ -4,12 +4,11 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary><c>/api/v0/component/{id}/metrics</c>: the page of a <c>prometheus.exporter.…</c>, where Alloy serves
-/// it.</summary>
+/// <summary>Serves the metrics of an exporter at <c>/api/v0/component/{id}/metrics</c>, as Alloy does.</summary>
 /// <remarks>An id within a custom component has slashes.</remarks>
 internal sealed class ExporterRoutes(ExporterPages pages) : IAdminRoutes
 {
-    /// <summary>Of a scrape that does not say how long it waits.</summary>
+    /// <summary>The timeout of a scrape that sends no timeout header.</summary>
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromMinutes(2);
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(ExporterPages.Prefix + "{**rest}", async context =>

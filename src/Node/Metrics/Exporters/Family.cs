@@ -1,7 +1,8 @@
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>A metric family: what its samples share. Made once and kept; compared by identity.</summary>
-/// <param name="name">Its full name, <c>node_load1</c>.</param>
+/// <summary>A metric family: the name, help and type that its samples share. Instances are compared by identity, so
+/// create each only once.</summary>
+/// <param name="name">The full metric name, such as <c>node_load1</c>.</param>
 /// <param name="help">One line; the text that the original exporter has.</param>
 /// <param name="type"><c>counter</c>, <c>gauge</c> or <c>untyped</c>.</param>
 internal sealed class Family(string name, string help, string type)

@@ -3,8 +3,9 @@ using Weir.Protocol.Prometheus;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>Takes samples in any order and writes them family by family, as the text format wants them.</summary>
-/// <remarks>Its buffers are kept from page to page. Not for use from two threads at once.</remarks>
+/// <summary>Collects samples in any order, and writes them grouped by family, as the Prometheus text format
+/// requires.</summary>
+/// <remarks>Reuses its buffers between scrapes. Not thread-safe.</remarks>
 internal sealed class FamilyPage
 {
     private const int NoSample = -1;
@@ -28,7 +29,7 @@ internal sealed class FamilyPage
         Join(family, start);
     }
 
-    /// <param name="line">A sample that is in the text format already, without the end of its line.</param>
+    /// <param name="line">A sample that is already in the text format, without a line feed.</param>
     public void AddLine(Family family, ReadOnlySpan<byte> line)
     {
         var start = _text.WrittenCount;
@@ -37,7 +38,7 @@ internal sealed class FamilyPage
         Join(family, start);
     }
 
-    /// <summary>Writes all families in the order in which they first came, and forgets them.</summary>
+    /// <summary>Writes all families in the order in which they were first added, and clears them.</summary>
     public void MoveTo(ExpositionWriter page)
     {
         var text = _text.WrittenSpan;
@@ -51,7 +52,6 @@ internal sealed class FamilyPage
         Clear();
     }
 
-    /// <summary>Forgets all samples.</summary>
     public void Clear()
     {
         _text.ResetWrittenCount();
@@ -77,7 +77,7 @@ internal sealed class FamilyPage
         _families[place] = chain with { Last = line };
     }
 
-    /// <summary>The samples of a family, by their places in the list of all lines.</summary>
+    /// <summary>The first and last sample of a family, as indexes into the list of all lines.</summary>
     private readonly record struct Chain(Family Family, int First, int Last);
 
     private readonly record struct Line(int Start, int Length, int Next);

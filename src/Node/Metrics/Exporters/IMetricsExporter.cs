@@ -2,11 +2,11 @@ using Weir.Protocol.Prometheus;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>Reads facts of the host and writes them as metrics, as a separate exporter would serve them.</summary>
+/// <summary>Reads data about the host, and writes it as metrics, as a standalone exporter would.</summary>
 internal interface IMetricsExporter
 {
-    /// <summary>Writes one page: all families, each once, as they are now.</summary>
-    /// <remarks>One call at a time. What cannot be read is left out and counted by a metric of the exporter's own; it
-    /// never fails the page.</remarks>
+    /// <summary>Writes the current values of all metric families, each family once.</summary>
+    /// <remarks>Calls never overlap. Values that cannot be read are omitted and counted in the exporter's own metrics,
+    /// and never fail the scrape.</remarks>
     ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel);
 }

@@ -2,14 +2,15 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>What a scrape asks an exporter for that has a page for each target.</summary>
-/// <param name="Target">"" where it names none.</param>
+/// <summary>The parameters of a scrape of a multi-target exporter.</summary>
+/// <param name="Target">The <c>target</c> parameter, or "" if there is none.</param>
 /// <param name="Module">"" for the exporter's default.</param>
-/// <param name="Timeout">Of the scrape.</param>
-/// <param name="IsForeign">It came over the network: it may ask only for what the configuration names.</param>
+/// <param name="Timeout">The scrape's timeout.</param>
+/// <param name="IsForeign">Whether the request came over the network. It may then probe only configured
+/// targets.</param>
 internal sealed record PageQuery(string Target, string Module, TimeSpan Timeout, bool IsForeign)
 {
-    /// <param name="query">Of a URL, <c>?target=x</c>.</param>
+    /// <param name="query">A URL's query string, such as <c>?target=x</c>.</param>
     public static PageQuery Parse(string query, TimeSpan timeout, bool isForeign)
     {
         var values = QueryHelpers.ParseQuery(query);
@@ -18,9 +19,9 @@ internal sealed record PageQuery(string Target, string Module, TimeSpan Timeout,
     }
 }
 
-/// <summary>Asks servers from outside: one page a target, any number at once.</summary>
+/// <summary>An exporter that probes a target for each scrape. Probes may run concurrently.</summary>
 internal interface IProber
 {
-    /// <returns>Why there is no page; "" where it was written. A target that fails has a page too.</returns>
+    /// <returns>An error message, or "" if the metrics were written. A failed probe writes metrics too.</returns>
     ValueTask<string> ProbeAsync(PageQuery query, FamilyPage page, CancellationToken cancel);
 }

@@ -24,7 +24,7 @@ public sealed record StaticExporterOptions : IValidated
         samples.Begin(0);
         if (new PageReader().TryRead(ToPage(), ExpositionFormat.Text, new PageOptions(0), samples, out var problem))
             problem = samples.Problem;
-        _ = samples.Fail(); // gives its batches back
+        _ = samples.Fail(); // releases its batches
         if (problem.Length > 0) problems.Add("text", problem, "write one sample per line: name{label=\"value\"} 1");
     }
 

@@ -4,20 +4,22 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>Reads how one resource wants servers to be asked, with the Secrets and ConfigMaps that it names.</summary>
-/// <param name="namespace">Of the resource. It can name no Secret of another one.</param>
+/// <summary>Reads the HTTP client settings of one resource, with the Secrets and ConfigMaps that they refer
+/// to.</summary>
+/// <param name="namespace">The resource's namespace. It cannot refer to Secrets in other namespaces.</param>
 internal sealed class CredentialReader(WatchPool pool, string @namespace, MonitorOptions options)
 {
-    /// <summary>Stands for a value that is not known: reading goes on, and so asks for all others at once.</summary>
+    /// <summary>A placeholder for a value that has not been fetched. Parsing continues with it, so that all references
+    /// are requested at once.</summary>
     private const string Unknown = "unknown";
 
-    /// <summary>What was named, and what was known of it then.</summary>
+    /// <summary>The referenced Secrets and ConfigMaps, each with its data at the time of reading.</summary>
     public Dictionary<DataWatch, KnownData?> Named { get; } = [];
 
-    /// <summary>Places at which files of the node are named, and allowed.</summary>
+    /// <summary>The paths of the spec fields that refer to files on the node, where that is allowed.</summary>
     public List<string> Files { get; } = [];
 
-    /// <param name="owner">An endpoint, or what else has the fields of a client.</param>
+    /// <param name="owner">An endpoint, or another object with HTTP client fields.</param>
     /// <param name="proxy">The object that has <c>proxyUrl</c>: the owner, or a prober.</param>
     public HttpClientOptions Read(SpecField owner, SpecField proxy)
     {
@@ -101,7 +103,7 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
         _ => throw version.Wrong("it must be TLS10, TLS11, TLS12 or TLS13"),
     };
 
-    /// <param name="instead">The field that takes a Secret.</param>
+    /// <param name="instead">The alternative field that accepts a Secret, for the error message.</param>
     private string FileOf(SpecField file, string instead)
     {
         if (file.Text.Length == 0) return "";
@@ -116,7 +118,7 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
         return file.Text;
     }
 
-    /// <summary>Of a Secret or a ConfigMap; "" where the field names neither.</summary>
+    /// <summary>Reads a value from a Secret or a ConfigMap. Returns "" if the field refers to neither.</summary>
     private string EitherOf(SpecField either) => either["secret"].IsSet ? ValueOf(either["secret"], isSecret: true)
         : either["configMap"].IsSet ? ValueOf(either["configMap"], isSecret: false) : "";
 

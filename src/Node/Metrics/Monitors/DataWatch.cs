@@ -8,19 +8,19 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>What is known of a Secret or a ConfigMap.</summary>
-/// <param name="Values">By key. Null where there are none; there is fault then.</param>
+/// <summary>The last known data of a Secret or a ConfigMap.</summary>
+/// <param name="Values">The values by key. Null if they are unavailable, in which case there is a fault.</param>
 internal sealed record KnownData(IReadOnlyDictionary<string, string>? Values, Fault? Fault);
 
-/// <summary>Keeps the values of a Secret or a ConfigMap that resources name.</summary>
-/// <remarks>It asks again and again: a watch would need the right to list all Secrets of the namespace.</remarks>
+/// <summary>Keeps the values of a referenced Secret or ConfigMap up to date.</summary>
+/// <remarks>It polls, because a watch would need permission to list all Secrets in the namespace.</remarks>
 internal sealed class DataWatch(WatchPool pool, bool isSecret, string @namespace, string name) : IWatch
 {
     public static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
     private volatile KnownData? _known;
 
-    /// <summary>Another object after each change; null before the first answer.</summary>
+    /// <summary>The latest data, which is a new object after each change. Null before the first response.</summary>
     public KnownData? Known => _known;
 
     public string About => $"the {(isSecret ? "Secret" : "ConfigMap")} {@namespace}/{name}";
@@ -53,7 +53,7 @@ internal sealed class DataWatch(WatchPool pool, bool isSecret, string @namespace
         }
         catch (KubernetesException fault)
         {
-            // The last values stay while the server is away, but not after it has taken the right to them.
+            // Keep the last values while the API server is unreachable, but not after access has been revoked.
             return new(
                 fault.Status == HttpStatusCode.Forbidden ? null : _known?.Values,
                 fault.ToFault(pool.Api.Host));

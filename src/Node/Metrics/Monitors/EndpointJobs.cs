@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>The jobs of ServiceMonitors and PodMonitors: one for each endpoint, with the rules that Alloy
-/// makes.</summary>
+/// <summary>Builds the jobs of ServiceMonitors and PodMonitors: one for each endpoint, with the same relabeling rules
+/// as in Alloy.</summary>
 internal static class EndpointJobs
 {
     private const string Meta = Rule.Meta;
@@ -35,7 +35,7 @@ internal static class EndpointJobs
             endpoint, sources, rulesOf(endpoint).Concat(LastRules(endpoint))));
     }
 
-    /// <param name="kind">As in <c>endpoint_port_name</c>.</param>
+    /// <param name="kind">The role's prefix in label names, such as "endpoint" in <c>endpoint_port_name</c>.</param>
     private static IEnumerable<RuleOptions> RulesOfService(SpecField spec, SpecField endpoint, string kind)
     {
         if (KeepPort(endpoint, $"{Meta}{kind}_port_name") is { } port) yield return port;
@@ -76,8 +76,8 @@ internal static class EndpointJobs
         foreach (var rule in Rule.Read(endpoint["relabelings"])) yield return rule;
     }
 
-    /// <param name="label">That <c>port</c> is compared with.</param>
-    /// <returns>Null: all ports are scraped.</returns>
+    /// <param name="label">The label that <c>port</c> is compared with.</param>
+    /// <returns>The rule that keeps only the selected port, or null if all ports are scraped.</returns>
     private static RuleOptions? KeepPort(SpecField endpoint, string label)
     {
         var (port, target) = (endpoint["port"], endpoint["targetPort"]);
@@ -86,7 +86,7 @@ internal static class EndpointJobs
             ? target.Checked(Rule.Keep(IsNumber(target) ? PortNumber : PortName, given)) : null;
     }
 
-    /// <summary>A name or a number; "" for none.</summary>
+    /// <summary>Returns an endpoint's <c>targetPort</c> as a name or a number, or "" if it is not set.</summary>
     private static string TargetPortOf(SpecField endpoint) =>
         endpoint["targetPort"] is var port && IsNumber(port) ? $"{port.Number}" : port.Text;
 

@@ -11,26 +11,27 @@ namespace Weir.Node.Metrics.Monitors;
 /// <summary>Where targets of a job come from.</summary>
 internal interface ITargetSource
 {
-    /// <summary>What must run for it.</summary>
+    /// <summary>The watches that must run to keep the targets current.</summary>
     IEnumerable<IWatch> Watches { get; }
 
-    /// <summary>Tells the sources of one job apart.</summary>
+    /// <summary>Distinguishes the sources of one job.</summary>
     string Scope => "";
 
-    /// <summary>Until then, its targets are unknown, which is not the same as none.</summary>
+    /// <summary>Whether the first listing has completed. Until then, the targets are unknown rather than
+    /// empty.</summary>
     bool IsListed { get; }
 
-    /// <summary>Grows when its targets may have changed.</summary>
+    /// <summary>A counter that increases whenever the targets may have changed.</summary>
     long Changes { get; }
 
-    /// <summary>Why they are not current; null while they are.</summary>
+    /// <summary>Why the targets may be out of date, or null if they are current.</summary>
     Fault? Fault { get; }
 
-    /// <summary>As they were known last, before any rule.</summary>
+    /// <summary>The last known targets, before relabeling.</summary>
     IEnumerable<IReadOnlyDictionary<string, string>> Targets { get; }
 }
 
-/// <summary>Targets that stand in the resource.</summary>
+/// <summary>Static targets that are listed in the resource itself.</summary>
 internal sealed class ListedTargets(IReadOnlyList<string> addresses, Dictionary<string, string> labels) : ITargetSource
 {
     public IEnumerable<IWatch> Watches => [];
@@ -65,7 +66,7 @@ internal sealed class SelectedObjects(WatchPool pool, LabelSelector selector, Ku
         : new ObjectTargets(_objects, options.AttachMetadata).Of(options.Role, selector).Select(one => one.Labels);
 }
 
-/// <summary>Targets that a server lists, as for <c>discovery.http</c>.</summary>
+/// <summary>Targets from HTTP service discovery, as in <c>discovery.http</c>.</summary>
 internal sealed class ServedTargets(HttpTargetsOptions options, WatchPool pool) : ITargetSource, IWatch
 {
     private volatile Answer _last = new(null, null, 0);

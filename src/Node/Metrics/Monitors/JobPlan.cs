@@ -8,12 +8,14 @@ using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>What a resource says of one job. With the targets of the moment it makes the job.</summary>
-/// <param name="metricRules">Null for none.</param>
+/// <summary>One job as a resource defines it. Combined with the current targets, it produces a
+/// <see cref="ScrapeJob"/>.</summary>
+/// <param name="metricRules">The <c>metricRelabelings</c> rules, or null if there are none.</param>
 internal sealed class JobPlan(
     ScrapeOptions options, IReadOnlyList<ITargetSource> sources, RelabelRules targetRules, RelabelRules? metricRules)
 {
-    /// <summary>As for <c>prometheus.scrape</c>. One loop starts the scrapes of all resources.</summary>
+    /// <summary>The shortest scrape interval, as for <c>prometheus.scrape</c>. One loop starts the scrapes of all
+    /// resources.</summary>
     public static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(10);
 
     private IReadOnlyList<ITargetSource> _listed = [];
@@ -24,9 +26,9 @@ internal sealed class JobPlan(
 
     public IReadOnlyList<ITargetSource> Sources => sources;
 
-    /// <param name="before">The plan that made this job last. Its sources stand in for those that are not listed yet,
-    /// so that a reload makes no live series stale.</param>
-    /// <returns>The same job as before while nothing has changed.</returns>
+    /// <param name="before">The job's previous plan. Its sources substitute for those that are not listed yet, so that
+    /// a reload marks no live series stale.</param>
+    /// <returns>The job, which is the same instance as before if nothing has changed.</returns>
     public ScrapeJob MakeJob(PageClient client, LabelSets sets, DateTimeOffset started, JobPlan? before)
     {
         var changes = sources.Sum(source => source.Changes);
@@ -50,12 +52,13 @@ internal sealed class JobPlan(
     private static IEnumerable<ITargetSource> FindFormer(ITargetSource source, JobPlan? before) =>
         before?._listed.Where(former => former.Scope == source.Scope) ?? [];
 
-    /// <summary>What would harm the targets of others; "" for nothing.</summary>
+    /// <summary>Returns why a target is rejected because it could harm the scrapes of other resources, or "" if it is
+    /// valid.</summary>
     private static string ProblemOf(ScrapeTarget target)
     {
         if (target.Interval < IntervalMin)
             return $"{target.Address}: its interval is shorter than {GoDuration.Format(IntervalMin)}";
-        // A store may refuse a whole request for one such name.
+        // A metrics backend may reject a whole request because of one invalid name.
         foreach (var (name, _) in target.Labels.Labels)
         {
             if (!MetricNames.IsLegacyLabel(Encoding.UTF8.GetBytes(name)))

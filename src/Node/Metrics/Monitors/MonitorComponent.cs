@@ -9,18 +9,18 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>How a resource is: part of the component's status.</summary>
-/// <param name="Jobs">Names of those that are scraped for it.</param>
+/// <summary>The status of one resource, as part of the component's status.</summary>
+/// <param name="Jobs">The names of the resource's scrape jobs.</param>
 internal sealed record ResourceStatus(
     string Namespace, string Name, IReadOnlyList<string> Jobs, IReadOnlyList<string> Problems);
 
 /// <summary>The component's status.</summary>
-/// <param name="Unusable">Why targets are not scraped at all.</param>
+/// <param name="Unusable">The reasons why some targets cannot be scraped at all.</param>
 internal sealed record MonitorStatus(
     IReadOnlyList<ResourceStatus> Resources, IReadOnlyList<TargetStatus> Targets, IReadOnlyList<string> Unusable);
 
-/// <summary>The four <c>prometheus.operator.…</c>: they watch the resources of one kind, make jobs of them, and
-/// scrape these. While the API does not answer, the last jobs go on.</summary>
+/// <summary>Implements the four <c>prometheus.operator.…</c> components. Each watches one kind of resource, turns the
+/// resources into jobs, and scrapes them. While the API is unreachable, the last jobs keep running.</summary>
 internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSource, IScraping
 {
     private readonly Func<KubernetesClientOptions, KubernetesApi> _open;
@@ -31,7 +31,7 @@ internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSou
     private readonly MonitorJobs _jobs;
 
     /// <param name="open">Opens the API that the options name.</param>
-    /// <param name="sharing">Null: this node scrapes all targets.</param>
+    /// <param name="sharing">Returns the cluster's work sharing, or null if this node scrapes all targets.</param>
     public MonitorComponent(
         IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open, Func<IWorkSharing?> sharing)
         : base(host)
@@ -110,13 +110,13 @@ internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSou
         void Act() => Follow(_arguments.Current!, pool, late.IsCancellationRequested);
     }
 
-    /// <param name="isLate">The first lists should have come.</param>
+    /// <param name="isLate">Whether <c>informer_sync_timeout</c> has passed.</param>
     private void Follow(MonitorOptions options, WatchPool pool, bool isLate)
     {
         var names = options.Namespaces.Count == 0 || options.Namespaces.Contains("") ? [""] : options.Namespaces;
         var lists = names.Distinct().ToDictionary(name => name, name => pool.Open<MonitorObject>(
             options.Kind.PathIn(name)));
-        // Before the objects are read: a list may come meanwhile.
+        // Check this before reading the objects, because a listing may complete in between.
         var unknown = lists.Where(list => !list.Value.IsListed).Select(list => list.Key).ToList();
         var selector = options.Selector.Selector;
         _jobs.Follow(

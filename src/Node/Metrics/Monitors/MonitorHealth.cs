@@ -5,8 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>Says how a <c>prometheus.operator.…</c> is: its lists of resources, the resources, and their
-/// targets.</summary>
+/// <summary>Reports the health of a <c>prometheus.operator.…</c> component, from its resource listings, its resources
+/// and their targets.</summary>
 /// <remarks>Each fault is logged and counted when it begins.</remarks>
 internal sealed class MonitorHealth(IComponentHost host)
 {
@@ -33,7 +33,7 @@ internal sealed class MonitorHealth(IComponentHost host)
         }
     }
 
-    /// <param name="ofLists">Why resources are not known, or their changes.</param>
+    /// <param name="ofLists">The faults of listing and watching the resources.</param>
     public void ReportResources(MonitorKind kind, IReadOnlyList<Fault> ofLists, IReadOnlyList<KnownMonitor> monitors)
     {
         List<Fault> all =

@@ -9,26 +9,28 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Metrics.Monitors;
 
 /// <summary>A resource, with the jobs that are scraped for it.</summary>
-/// <param name="Reading">Null: the list of its namespace is asked for anew, and its jobs go on until then.</param>
+/// <param name="Reading">The parsed resource. Null while its namespace is being listed again, during which its jobs
+/// keep running.</param>
 internal sealed record KnownMonitor(
     MonitorObject Resource, MonitorReading? Reading, IReadOnlyList<ScrapeJob> Jobs, IReadOnlyList<Fault> Faults)
 {
-    /// <summary>Those that made the jobs.</summary>
+    /// <summary>The plans that produced the jobs.</summary>
     public IReadOnlyList<JobPlan> Plans { get; init; } = [];
 }
 
-/// <summary>Keeps the jobs of a scrape loop as the resources of a cluster want them.</summary>
-/// <remarks>While an answer is still to come, the jobs that it concerns go on as they were.</remarks>
+/// <summary>Keeps the jobs of a scrape loop in sync with the cluster's resources.</summary>
+/// <remarks>While a response from the API is pending, the affected jobs keep running unchanged.</remarks>
 internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
 {
-    // None: whoever may write a resource must not reach the exporters of this process.
+    // Empty on purpose, so that the authors of resources cannot reach this process's exporters.
     private readonly ExporterPages _exporters = new();
     private volatile IReadOnlyList<KnownMonitor> _monitors = [];
 
     public IReadOnlyList<KnownMonitor> Monitors => _monitors;
 
     /// <summary>Makes the jobs of these resources, and hands them to the loop. Calls must not overlap.</summary>
-    /// <param name="keeps">Whether the jobs of a namespace go on, because its resources are not known.</param>
+    /// <param name="keeps">Returns whether a namespace's resources are unknown, so that its current jobs must keep
+    /// running.</param>
     public void Follow(
         IEnumerable<MonitorObject> resources, Func<string, bool> keeps, MonitorOptions options, WatchPool pool)
     {
@@ -87,7 +89,7 @@ internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
         return new KnownMonitor(resource, reading, jobs, faults) { Plans = plans };
     }
 
-    /// <returns>Null: a certificate cannot be read.</returns>
+    /// <returns>Null if a certificate cannot be read.</returns>
     private PageClient? ClientOf(ScrapeOptions options, PageClient? known, List<Fault> faults)
     {
         try

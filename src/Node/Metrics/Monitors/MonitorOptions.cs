@@ -45,7 +45,7 @@ public sealed record ScrapeConfigsOptions : MonitorOptions
     internal override MonitorKind Kind => new("ScrapeConfig", "v1alpha1", "scrapeconfigs", ScrapeConfigJobs.Of);
 }
 
-/// <summary>Which objects have the addresses behind a service.</summary>
+/// <summary>The kind of Kubernetes object from which the addresses of a service are discovered.</summary>
 public enum ServiceRole : byte
 {
     Endpoints,
@@ -54,7 +54,8 @@ public enum ServiceRole : byte
     EndpointSlice,
 }
 
-/// <summary>Which resources of the Prometheus Operator count, and what holds for all their targets.</summary>
+/// <summary>The options that all <c>prometheus.operator.…</c> components share: which resources to use, and how to
+/// scrape their targets.</summary>
 public abstract record MonitorOptions : IValidated, IClusteredOptions
 {
     /// <summary>Receivers of the samples.</summary>
@@ -161,7 +162,7 @@ public sealed record MonitorScrapeOptions
     [Argument("start_timestamp_zero_ingestion")]
     public bool AddsStartSamples { get; init; }
 
-    /// <summary>Of a job whose resource says nothing.</summary>
+    /// <summary>Returns the default options for a job whose resource sets none.</summary>
     internal ScrapeOptions ToScrapeOptions() => new()
     {
         ScrapeInterval = Interval > TimeSpan.Zero ? Interval : TimeSpan.FromMinutes(1),

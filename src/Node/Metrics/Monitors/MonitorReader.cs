@@ -9,18 +9,20 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>Reads what the resources of all kinds have in common, for one resource.</summary>
-/// <remarks>A mistake throws a <see cref="Routing.Pipeline.Components.ComponentException"/> with its place.</remarks>
+/// <summary>Reads the fields of one resource that all kinds of resources have in common.</summary>
+/// <remarks>An invalid field throws a <see cref="Routing.Pipeline.Components.ComponentException"/> with the field's
+/// path.</remarks>
 internal sealed class MonitorReader(MonitorObject resource, MonitorOptions options, WatchPool pool)
 {
-    /// <summary>Endpoints, lists of targets or namespaces of one resource: each has a client or watches.</summary>
+    /// <summary>Maximum number of endpoints, target lists or namespaces in one resource, because each needs a client or
+    /// watches.</summary>
     public const int PartsMax = 500;
 
     public SpecField Spec => new(resource.Spec, "spec");
 
     public ObjectMetadata About => resource.Metadata;
 
-    /// <summary>Namespace and name, as jobs have them in their names.</summary>
+    /// <summary>The resource's namespace and name, as used in job names.</summary>
     public string Key => resource.Key;
 
     public MonitorOptions Options => options;
@@ -29,12 +31,12 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
 
     public CredentialReader Credentials { get; } = new(pool, resource.Metadata.Namespace, options);
 
-    /// <summary>What the resource asks for in vain. The rest of it counts.</summary>
+    /// <summary>Faults for unsupported parts of the resource, which are ignored. The rest still applies.</summary>
     public List<Fault> Ignored { get; } = [];
 
-    /// <summary>How a job is scraped.</summary>
-    /// <param name="owner">An endpoint, or the whole spec: it has times, credentials and parameters.</param>
-    /// <param name="server">The same, or a prober: it has scheme and proxy.</param>
+    /// <summary>Reads a job's scrape options.</summary>
+    /// <param name="owner">The endpoint or spec that has the timeout, credentials and parameters.</param>
+    /// <param name="server">The object that has the scheme and proxy: the owner, or a prober.</param>
     public ScrapeOptions ReadScrape(SpecField owner, SpecField server, SpecField interval)
     {
         var usual = options.Scrape.ToScrapeOptions();
@@ -67,8 +69,8 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
     }
 
     /// <summary>The objects that a resource selects.</summary>
-    /// <param name="owner">Has <c>selector</c> and <c>namespaceSelector</c>.</param>
-    /// <returns>A source for each namespace: one that cannot be read costs only itself.</returns>
+    /// <param name="owner">The object that has <c>selector</c> and <c>namespaceSelector</c>.</param>
+    /// <returns>One source for each namespace, so that an unreadable namespace does not affect the others.</returns>
     public IReadOnlyList<ITargetSource> ReadSelection(SpecField owner, KubernetesRole role)
     {
         var (labels, spaces) = (owner["selector"], owner["namespaceSelector"]);
@@ -88,8 +90,8 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
         ];
     }
 
-    /// <param name="owner">Has <c>metricRelabelings</c>.</param>
-    /// <param name="rules">For the targets. Those of the component come first.</param>
+    /// <param name="owner">The object that has <c>metricRelabelings</c>.</param>
+    /// <param name="rules">The target relabeling rules. They run after the component's rules.</param>
     public JobPlan CreateJob(
         ScrapeOptions scrape, SpecField owner, IReadOnlyList<ITargetSource> sources, IEnumerable<RuleOptions> rules) =>
         new(scrape, sources,

@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>What came of reading one resource. It holds until the resource, a Secret that it names, or the arguments
-/// of the component change.</summary>
+/// <summary>The result of parsing one resource. It is valid until the resource, a referenced Secret, or the component's
+/// arguments change.</summary>
 internal sealed class MonitorReading
 {
     private readonly MonitorObject _resource;
@@ -33,16 +33,16 @@ internal sealed class MonitorReading
         _faults.AddRange(_named.Values.Select(known => known?.Fault).OfType<Fault>());
     }
 
-    /// <summary>None where the resource cannot be used, or not yet.</summary>
+    /// <summary>The resource's jobs. Empty if the resource is invalid, or a referenced value is unavailable.</summary>
     public IReadOnlyList<JobPlan> Plans { get; } = [];
 
-    /// <summary>The first answer for a Secret or a ConfigMap is still to come.</summary>
+    /// <summary>Whether the first response for a referenced Secret or ConfigMap is still pending.</summary>
     public bool IsWaiting { get; }
 
     /// <inheritdoc cref="CredentialReader.Files"/>
     public IReadOnlyList<string> Files { get; }
 
-    /// <summary>What must run for it.</summary>
+    /// <summary>The watches that must run for this resource.</summary>
     public IEnumerable<IWatch> Watches => Sources.SelectMany(source => source.Watches).Concat(_named.Keys);
 
     public IEnumerable<Fault> Faults => _faults.Concat(Sources.Select(one => one.Fault).OfType<Fault>());

@@ -3,22 +3,22 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>The rules that jobs are made of.</summary>
+/// <summary>Builds the relabeling rules of jobs.</summary>
 internal static class Rule
 {
     public const string Meta = "__meta_kubernetes_";
     public const string Address = "__address__";
 
-    /// <summary>Each costs time for every target or series.</summary>
+    /// <summary>Maximum number of rules in a list, because each costs time for every target or series.</summary>
     private const int RulesMax = 1000;
 
     public static RuleOptions Set(string label, string value) => new() { TargetLabel = label, Replacement = value };
 
     public static RuleOptions Copy(string from, string to) => new() { SourceLabels = [from], TargetLabel = to };
 
-    /// <summary>Copies a label of an object, if it has that.</summary>
-    /// <param name="kind">As in <c>pod_label_app</c>.</param>
-    /// <param name="to">Null: to the label of the same name.</param>
+    /// <summary>Creates a rule that copies a Kubernetes object's label, if the object has it.</summary>
+    /// <param name="kind">The object's kind in label names, such as "pod" in <c>pod_label_app</c>.</param>
+    /// <param name="to">The target label. If null, the label keeps its name.</param>
     public static RuleOptions CopyLabel(string kind, string name, string? to = null) =>
         Copy($"{Meta}{kind}_label_{ForeignNames.Sanitise(name)}", to ?? ForeignNames.Sanitise(name))
             with { Regex = "(.+)" };
@@ -41,7 +41,8 @@ internal static class Rule
         }))),
     ];
 
-    /// <summary>In these components Alloy takes an empty replacement or separator for none.</summary>
+    /// <summary>Replaces an empty replacement or separator with its default, as Alloy does in these
+    /// components.</summary>
     public static RuleOptions WithDefaults(RuleOptions rule) => rule with
     {
         Replacement = rule.Replacement.Length > 0 ? rule.Replacement : "$1",

@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>The jobs of a ScrapeConfig: one for each list of targets, and for each server that has such a
-/// list.</summary>
+/// <summary>Builds the jobs of a ScrapeConfig: one for each static target list, and one for each HTTP
+/// discovery.</summary>
 internal static class ScrapeConfigJobs
 {
     private const string Served = "httpSDConfigs";

@@ -6,27 +6,27 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>A field of a resource, which may be absent. One of the wrong type throws a
-/// <see cref="ComponentException"/> that names its place.</summary>
+/// <summary>A field of a resource, which may be absent. Reading it as the wrong type throws a
+/// <see cref="ComponentException"/> with its path.</summary>
 /// <param name="Path">As in <c>spec.endpoints[0].port</c>.</param>
 internal readonly record struct SpecField(JsonElement Value, string Path)
 {
     public bool IsSet => Value.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
 
-    /// <summary>"" where it is absent.</summary>
+    /// <summary>The field as a string, or "" if it is absent.</summary>
     public string Text => Is(JsonValueKind.String, "a string") ? Value.GetString()! : "";
 
     public bool? Flag => Value.ValueKind == JsonValueKind.True ? true
         : Is(JsonValueKind.False, "true or false") ? false : null;
 
-    /// <summary>0 where it is absent.</summary>
+    /// <summary>The field as a whole number, or 0 if it is absent.</summary>
     public ulong Number => !Is(JsonValueKind.Number, "a number") ? 0
         : Value.TryGetUInt64(out var number) ? number : throw Wrong("it must be a whole number, 0 or more");
 
-    /// <summary>0 where there is none.</summary>
+    /// <summary>The field as a limit, where 0 means none.</summary>
     public uint Limit => (uint)Math.Min(Number, uint.MaxValue);
 
-    /// <summary>Null where it is absent or zero.</summary>
+    /// <summary>The field as a duration, or null if it is absent or zero.</summary>
     public TimeSpan? Duration => Text.Length == 0 ? null
         : !GoDuration.TryParse(PrometheusDuration.ToGo(Text), out var time, out var problem) ? throw Wrong(problem)
         : time < TimeSpan.Zero ? throw Wrong("it must not be negative")
@@ -63,7 +63,7 @@ internal readonly record struct SpecField(JsonElement Value, string Path)
         return map;
     }
 
-    /// <summary>Checks options that were made of this field as those of a configuration are checked.</summary>
+    /// <summary>Validates options that were built from this field, by the same rules as a configuration.</summary>
     public T Checked<T>(T options)
         where T : IValidated
     {
@@ -75,7 +75,7 @@ internal readonly record struct SpecField(JsonElement Value, string Path)
 
     public ComponentException Wrong(string problem) => new($"{Path}: {problem}");
 
-    /// <returns>False: it is absent.</returns>
+    /// <returns>False if the field is absent.</returns>
     private bool Is(JsonValueKind kind, string what) =>
         IsSet && (Value.ValueKind == kind ? true : throw Wrong($"it must be {what}"));
 }

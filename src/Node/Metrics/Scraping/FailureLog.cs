@@ -11,7 +11,7 @@ internal static class FailureLog
 {
     private static readonly Lock Writing = new();
 
-    /// <param name="file">"" for none.</param>
+    /// <param name="file">The file's path. If it is "", nothing is written.</param>
     public static void Write(
         string file, DateTimeOffset at, ScrapeTarget target, string problem, IComponentHost host)
     {

@@ -16,37 +16,37 @@ internal enum ScrapeFailure
 {
     None,
 
-    /// <summary>No answer, or one that broke off.</summary>
+    /// <summary>There was no response, or it was interrupted.</summary>
     Connection,
 
     Timeout,
 
-    /// <summary>An answer other than 200.</summary>
+    /// <summary>The response had a status other than 200.</summary>
     Status,
 
     BodySizeLimit,
     TargetLimit,
     SampleLimit,
 
-    /// <summary>No metrics, or some that cannot be taken: malformed, cut, above a limit.</summary>
+    /// <summary>The response is not valid metrics: it is malformed, truncated, or exceeds a limit.</summary>
     Page,
 
     /// <summary>A built-in exporter threw an exception.</summary>
     Exporter,
 }
 
-/// <summary>What came of asking a target.</summary>
-/// <param name="Problem">"" where the page was read.</param>
+/// <summary>The result of fetching a target's metrics page.</summary>
+/// <param name="Problem">The error message, or "" on success.</param>
 internal readonly record struct PageAnswer(ExpositionFormat Format, ScrapeFailure Failure, string Problem)
 {
     public static PageAnswer Failed(ScrapeFailure failure, string problem) => new(default, failure, problem);
 }
 
-/// <summary>Asks targets for their pages, over HTTP or, where they are exporters of this process, directly.</summary>
-/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+/// <summary>Fetches the metrics pages of targets over HTTP, or directly from exporters in this process.</summary>
+/// <exception cref="ComponentException">Thrown by the constructor if a certificate cannot be read.</exception>
 internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters, TimeProvider time) : IDisposable
 {
-    /// <summary>No page is larger, whatever <c>body_size_limit</c> says: it is held in one piece.</summary>
+    /// <summary>The cap on <c>body_size_limit</c>, because a page is held in one buffer.</summary>
     private const long LimitMax = 1L << 30;
 
     private static readonly string[] MediaTypes =
@@ -63,7 +63,8 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
     public HttpClientOptions Http => http;
 
     /// <summary>Reads a target's page into <paramref name="page"/>.</summary>
-    /// <exception cref="OperationCanceledException">By <paramref name="cancel"/> alone.</exception>
+    /// <exception cref="OperationCanceledException">Thrown only for <paramref name="cancel"/>, and not for a
+    /// timeout.</exception>
     public async ValueTask<PageAnswer> FetchAsync(
         ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)
     {

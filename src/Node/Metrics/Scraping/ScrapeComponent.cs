@@ -5,10 +5,10 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Metrics.Scraping;
 
 /// <summary>The component's status.</summary>
-/// <param name="Unusable">Why targets are not scraped at all.</param>
+/// <param name="Unusable">The reasons why some targets cannot be scraped at all.</param>
 public sealed record ScrapeStatus(IReadOnlyList<TargetStatus> Targets, IReadOnlyList<string> Unusable);
 
-/// <summary><c>prometheus.scrape</c>: asks targets for their metrics at their intervals and sends them on.</summary>
+/// <summary><c>prometheus.scrape</c>: scrapes targets at their intervals, and forwards the samples.</summary>
 internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSource, IScraping, IDiscoveryConsumer
 {
     private readonly ExporterPages _exporters;
@@ -16,7 +16,7 @@ internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSourc
     private IReadOnlyList<string> _unlisted = [];
     private IReadOnlyList<ScrapeJob> _former = [];
 
-    /// <param name="sharing">Null: this node scrapes all targets.</param>
+    /// <param name="sharing">Returns the cluster's work sharing, or null if this node scrapes all targets.</param>
     public ScrapeComponent(IComponentHost host, ExporterPages exporters, Func<IWorkSharing?> sharing)
         : base(host)
     {

@@ -4,15 +4,17 @@ using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Scraping;
 
-/// <summary>Targets, and what all their scrapes share.</summary>
-/// <param name="Name">Tells the jobs of a component apart; "" where it has one.</param>
-/// <param name="Unusable">Why other targets are not scraped at all.</param>
-/// <param name="Refusal">Why no target is scraped; "" where they are.</param>
+/// <summary>A set of targets, with the settings that their scrapes share.</summary>
+/// <param name="Name">Distinguishes the jobs of a component. It is "" for <c>prometheus.scrape</c>.</param>
+/// <param name="Unusable">The reasons why further targets cannot be scraped at all.</param>
+/// <param name="Refusal">Why all scrapes of the job fail, such as an exceeded <c>target_limit</c>, or "" if they can
+/// run.</param>
 internal sealed record ScrapeJob(
     string Name, ScrapeOptions Options, ScrapeRules Rules, PageClient Client, IReadOnlyList<ScrapeTarget> Targets,
     IReadOnlyList<string> Unusable, string Refusal)
 {
-    /// <summary>Kept apart from the targets, because two targets that differ only in these are scraped once.</summary>
+    /// <summary>Each target's resource attributes. They are stored separately, because targets that differ only in them
+    /// are scraped once.</summary>
     private Dictionary<ScrapeTarget, LabelSet> ResourceAttributes { get; init; } = [];
 
     /// <param name="started">When this node began to scrape.</param>
@@ -41,7 +43,7 @@ internal sealed record ScrapeJob(
         var refusal = options.TargetLimit > 0 && targets.Count > options.TargetLimit
             ? $"target_limit exceeded: {targets.Count} targets, the limit is {options.TargetLimit}" : "";
         var rules = options.Rules;
-        // Before this node began, or on another one of the cluster, newer samples may have been sent.
+        // Add no zero samples before this node's start, or in a cluster: newer samples may already have been sent.
         if (options is { StartTimestampZeroIngestion: true, IsClustered: false })
             rules = rules with { StartsAfter = started.ToUnixTimeMilliseconds() };
         return new ScrapeJob(name, options with { Targets = [] }, rules, client, [.. targets], unusable, refusal)

@@ -8,18 +8,19 @@ using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Scraping;
 
-/// <summary>Asks the targets of a component's jobs for their metrics at their intervals, and sends them on.</summary>
-/// <remarks>One loop starts all scrapes. Each runs by itself, so a slow target delays only itself.</remarks>
-/// <param name="sharing">Null: this node scrapes all targets.</param>
-/// <param name="report">Is told how the targets are, from any thread.</param>
+/// <summary>Scrapes the targets of a component's jobs at their intervals, and forwards the samples.</summary>
+/// <remarks>One loop starts all scrapes. They run concurrently, so a slow target delays only itself.</remarks>
+/// <param name="sharing">Returns the cluster's work sharing, or null if this node scrapes all targets.</param>
+/// <param name="report">Receives the targets' faults and a status text. It may be called from any thread.</param>
 internal sealed class ScrapeLoop(
     IComponentHost host, Func<IReadOnlyList<ISamplesReceiver>> receivers, Func<IWorkSharing?> sharing,
     Action<IReadOnlyList<Fault>, string> report) : IDisposable
 {
-    /// <summary>A scrape that begins this much beside its time gets that time: even steps compress better.</summary>
+    /// <summary>A scrape that starts this close to its scheduled time gets that time as its timestamp, because regular
+    /// intervals compress better.</summary>
     private static readonly TimeSpan ToleranceMax = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>Targets without a due time: the loop waits for other arguments.</summary>
+    /// <summary>The longest wait of the loop, which applies when no scrape is due.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromDays(1);
 
     private readonly ScrapeMetrics _metrics = new(host.Events.Metrics, host.Id, host.Events.Ledger);
@@ -36,7 +37,7 @@ internal sealed class ScrapeLoop(
 
     public DateTimeOffset Started { get; } = host.Time.GetUtcNow();
 
-    /// <summary>Those that it was given last.</summary>
+    /// <summary>The jobs from the last call of <see cref="Replace"/>.</summary>
     public IReadOnlyList<ScrapeJob> Jobs => _jobs ?? [];
 
     public ScrapeStatus Status => new(
@@ -46,7 +47,8 @@ internal sealed class ScrapeLoop(
         ],
         _unusable);
 
-    /// <summary>One for each target, and for those whose series are still to be ended.</summary>
+    /// <summary>A scraper for each target, including removed targets whose series still have to be marked
+    /// stale.</summary>
     public IReadOnlyList<TargetScraper> Scrapers => _scrapers;
 
     private TimeSpan Now => host.Time.GetElapsedTime(_epoch);
@@ -60,8 +62,8 @@ internal sealed class ScrapeLoop(
         ],
     };
 
-    /// <summary>Takes over other jobs, and their clients. Calls must not overlap.</summary>
-    /// <param name="jobs">Those with the same name have different targets.</param>
+    /// <summary>Replaces the jobs, and takes ownership of their clients. Calls must not overlap.</summary>
+    /// <param name="jobs">The new jobs. Jobs with the same name must have different targets.</param>
     public void Replace(IReadOnlyList<ScrapeJob> jobs)
     {
         var before = Jobs;
@@ -81,7 +83,7 @@ internal sealed class ScrapeLoop(
             while (true)
             {
                 cancel.ThrowIfCancellationRequested();
-                // First: the jobs that are read afterwards have none of these clients.
+                // Take the retired clients first, so that the jobs read afterwards use none of them.
                 var retired = TakeRetired();
                 if (_jobs is { } jobs && !ReferenceEquals(_followed, jobs)) Follow(jobs);
                 if (retired is not null) _ = DisposeAfterAsync(retired, [.. _scrapers.Select(one => one.Running)]);
@@ -103,7 +105,7 @@ internal sealed class ScrapeLoop(
         _metrics.Targets.Set(0);
     }
 
-    /// <returns>Null: there are none.</returns>
+    /// <returns>Null if no client has been retired.</returns>
     private List<PageClient>? TakeRetired()
     {
         List<PageClient>? retired = null;
@@ -111,7 +113,7 @@ internal sealed class ScrapeLoop(
         return retired;
     }
 
-    /// <summary>Takes over other targets: those that stay keep their series and their times.</summary>
+    /// <summary>Applies new jobs. Targets that remain keep their series and their schedule.</summary>
     private void Follow(IReadOnlyList<ScrapeJob> jobs)
     {
         var known = _scrapers.ToDictionary(scraper => (scraper.Job.Name, scraper.Target));
@@ -128,7 +130,7 @@ internal sealed class ScrapeLoop(
             else missing.Add((job, target));
         }
 
-        // The same series from another place or job, or at another interval, go on.
+        // A target with the same labels continues its series, even with another address, job or interval.
         var byLabels = known.Values.GroupBy(scraper => scraper.Target.Labels)
             .ToDictionary(group => group.Key, group => group.First());
         foreach (var (job, target) in missing)
@@ -156,22 +158,23 @@ internal sealed class ScrapeLoop(
         ReportHealth();
     }
 
-    /// <summary>Scrapes that use a former client end by their timeout at the latest.</summary>
+    /// <summary>Disposes retired clients after the running scrapes have ended, which their timeouts
+    /// guarantee.</summary>
     private static async Task DisposeAfterAsync(List<PageClient> clients, Task[] users)
     {
         await Task.WhenAll(users).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var client in clients) client.Dispose();
     }
 
-    /// <summary>Starts what is due.</summary>
-    /// <returns>How long until the next is.</returns>
+    /// <summary>Starts the scrapes that are due.</summary>
+    /// <returns>The time until the next scrape is due.</returns>
     private async ValueTask<TimeSpan> StartDueAsync(CancellationToken cancel)
     {
         while (_due.TryPeek(out var scraper, out var due))
         {
             var now = Now;
             if (due > now) return due - now < Idle ? due - now : Idle;
-            // After a pause of the host, times that have passed are left out.
+            // After a pause of the host, missed scrapes are skipped.
             var interval = scraper.Target.Interval;
             _due.DequeueEnqueue(scraper, due + interval * (Math.Floor((now - due) / interval) + 1));
             if (!scraper.Running.IsCompleted) scraper.Skip();
@@ -188,7 +191,7 @@ internal sealed class ScrapeLoop(
     private bool IsOurs(TargetScraper scraper) => !scraper.Job.Options.IsClustered
         || sharing() is not { } nodes || nodes.IsOurs(host.Id, scraper.Target.Labels.Hash);
 
-    /// <summary>Another node scrapes it, and marks its series stale when they end.</summary>
+    /// <summary>Leaves a target to another node, which scrapes it and marks its series stale when they end.</summary>
     private void Leave(TargetScraper scraper)
     {
         var isNews = !scraper.IsElsewhere;
@@ -209,17 +212,18 @@ internal sealed class ScrapeLoop(
         return (now - planned).Duration() <= ToleranceMax ? planned : now;
     }
 
-    /// <summary>Targets are spread over the interval, each at the same place in it after every start.</summary>
+    /// <summary>Returns the delay before a target's first scrape. Targets are spread over the interval, each at an
+    /// offset that is stable across restarts.</summary>
     private TimeSpan FirstWait(ScrapeJob job, ScrapeTarget target)
     {
         var interval = target.Interval.Ticks;
-        // Two jobs may have a target with the same labels, and a store takes one value of a series for each time.
+        // Two jobs may have a target with equal labels, and a backend accepts only one sample per series and timestamp.
         var ofJob = job.Name.Length == 0 ? 0 : TableHash.Of(Encoding.UTF8.GetBytes(job.Name), 0);
         var offset = (long)((target.Labels.Hash ^ ofJob) % (ulong)interval);
         return TimeSpan.FromTicks((offset + interval - (host.Time.GetUtcNow().Ticks % interval)) % interval);
     }
 
-    /// <summary>Says how the targets are, taken together. Scrapes call it from their own threads.</summary>
+    /// <summary>Reports the combined health of all targets. Scrapes call it from their own threads.</summary>
     private void ReportHealth()
     {
         lock (_reporting)

@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Metrics.Scraping;
 
-/// <summary>What a <c>prometheus.scrape</c> counts, under the names of Prometheus and Alloy where these have
-/// one.</summary>
+/// <summary>The metrics of a scraping component. They have the names of Prometheus and Alloy where those have the same
+/// metric.</summary>
 internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, LedgerNotes ledger) : ILossCounter
 {
     private const string Id = "component_id";
@@ -52,7 +52,8 @@ internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, Le
         "prometheus_fanout_latency", "Seconds spent forwarding a batch of samples.", LatencyBounds, Id)
         .With(component);
 
-    /// <summary>The target's last scrape was still at work, or its samples waited for what follows.</summary>
+    /// <summary>Counts scrapes that were skipped because the previous one was still running or under
+    /// backpressure.</summary>
     public Metric Skipped { get; } = metrics.Counter(
         "weir_scrape_skipped_total", "Scrapes skipped while the previous one was running.", Id).With(component);
 
@@ -69,7 +70,8 @@ internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, Le
         ledger.Missed(component, "given_up", lines);
     }
 
-    /// <summary>Only the jobs of the Prometheus Operator's resources have such rules.</summary>
+    /// <summary>Counts samples dropped by <c>metricRelabelings</c>, which only the Prometheus Operator's resources
+    /// have.</summary>
     public void Dropped(int samples) => metrics.Counter(
         "weir_operator_samples_dropped_total", "Samples that the metricRelabelings of a resource dropped.", Id)
         .With(component).Add((long)samples);

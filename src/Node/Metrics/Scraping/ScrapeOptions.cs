@@ -26,7 +26,7 @@ public enum ScrapeProtocol
     PrometheusText004,
 }
 
-/// <summary>Which names of metrics and labels are taken.</summary>
+/// <summary>Which metric and label names are valid.</summary>
 public enum NameValidation
 {
     /// <summary>Letters, digits and underscores.</summary>
@@ -36,7 +36,7 @@ public enum NameValidation
     Utf8,
 }
 
-/// <summary>How targets are asked to write names that have other characters.</summary>
+/// <summary>How targets are asked to escape names with non-legacy characters.</summary>
 public enum NameEscaping
 {
     [Spelling("underscores")]
@@ -121,8 +121,8 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
         }
     } = true;
 
-    /// <summary>Whether <c>otelcol.receiver.prometheus</c> learns what service discovery knows of a target. As in
-    /// Alloy, that takes a <c>honor_metadata = true</c> in the configuration.</summary>
+    /// <summary>Whether a target's discovery labels are passed to <c>otelcol.receiver.prometheus</c>. As in Alloy, this
+    /// requires an explicit <c>honor_metadata = true</c>.</summary>
     internal bool PassesDiscovery { get; private init; }
 
     /// <summary>Whether series with their own timestamps are marked stale when they end.</summary>
@@ -234,7 +234,7 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
 
     internal bool ReadsNativeHistograms => ScrapeNativeHistograms || EnableProtobufNegotiation;
 
-    /// <summary>What targets are asked for, the best first.</summary>
+    /// <summary>The protocols to negotiate, in order of preference.</summary>
     internal IReadOnlyList<ScrapeProtocol> Protocols => !IsTextFirst ? ScrapeProtocols
         : ReadsNativeHistograms ? [ScrapeProtocol.PrometheusProto, .. TextFirst] : TextFirst;
 

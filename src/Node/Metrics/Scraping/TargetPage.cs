@@ -2,26 +2,28 @@ using System.Buffers;
 
 namespace Weir.Node.Metrics.Scraping;
 
-/// <summary>The page of a target while it is read, in pooled memory.</summary>
-/// <param name="expected">Bytes that it probably has: what it need not grow out of does not stay in the pool.</param>
+/// <summary>A pooled buffer for a target's metrics page.</summary>
+/// <param name="expected">The expected size in bytes. A good estimate avoids leaving outgrown buffers in the
+/// pool.</param>
 internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDisposable
 {
     private const int BytesMin = 16 * 1024;
 
-    /// <summary>Larger ones are rare, and would stay in the pool for long.</summary>
+    /// <summary>Larger buffers are not pooled, because they are rare and would stay in the pool for a long
+    /// time.</summary>
     private const int PooledBytesMax = 32 * 1024 * 1024;
 
-    /// <summary>Largest page where <c>body_size_limit</c> says nothing: about a million samples.</summary>
+    /// <summary>The page size limit if <c>body_size_limit</c> is not set: about a million samples.</summary>
     public const long BytesMax = 128L * 1024 * 1024;
 
-    private byte[] _bytes = []; // until the target answers, which can take seconds
+    private byte[] _bytes = []; // empty until the target responds, which can take seconds
     private int _used;
-    private int _bytesMax = int.MaxValue; // more are never read
+    private int _bytesMax = int.MaxValue; // the buffer never needs to grow beyond this
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _used);
 
     /// <summary>Reads to the end of a body.</summary>
-    /// <returns>False: there is more than the limit.</returns>
+    /// <returns>False if the body exceeds the limit.</returns>
     public async ValueTask<bool> TryReadAsync(Stream body, long limit, CancellationToken cancel)
     {
         _bytesMax = (int)Math.Min(limit + 1, Array.MaxLength);

@@ -7,16 +7,16 @@ using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Scraping;
 
-/// <summary>How a target is: part of the component's status.</summary>
+/// <summary>The status of one target, as part of the component's status.</summary>
 /// <param name="Health"><c>up</c>, <c>down</c>, or <c>unknown</c> before the first scrape.</param>
-/// <param name="LastError">Null where there was none.</param>
-/// <param name="LastWarning">Why samples of the last page were left out; null where none were.</param>
-/// <param name="Skipped">Scrapes left out because the one before was not done.</param>
+/// <param name="LastError">The error of the last scrape, or null if there was none.</param>
+/// <param name="LastWarning">Why samples of the last scrape were dropped, or null if none were.</param>
+/// <param name="Skipped">The number of scrapes skipped because the previous one had not finished.</param>
 public sealed record TargetStatus(
     string Job, string Url, string Health, IReadOnlyDictionary<string, string> Labels, string? LastError,
     string? LastWarning, DateTimeOffset? LastScrape, TimeSpan? LastScrapeDuration, int Samples, long Skipped);
 
-/// <summary>Scrapes one target: its series, its state, and its way into what follows.</summary>
+/// <summary>Scrapes one target, tracks its series and health, and forwards its samples.</summary>
 /// <remarks>One scrape at a time; the component's loop starts them.</remarks>
 internal sealed class TargetScraper(
     IComponentHost host, ScrapeMetrics metrics, SeriesHandover handover,
@@ -44,25 +44,26 @@ internal sealed class TargetScraper(
     private volatile Outcome? _lastSuccess;
     private int _pageBytes;
     private List<LabelSet> _offered = [];
-    private int _turnsGone; // how often it was due since discovery removed it
+    private int _turnsGone; // due times since discovery removed the target
 
     public ScrapeJob Job { get; set; } = null!;
 
     public ScrapeTarget Target { get; set; } = null!;
 
-    /// <summary>Discovery has it no longer: when it is due, its series are marked stale.</summary>
+    /// <summary>Whether discovery has removed the target. Its series are marked stale when its next scrape is
+    /// due.</summary>
     public bool IsGone { get; set; }
 
-    /// <summary>Its series were marked stale, and nothing was scraped since.</summary>
+    /// <summary>Whether the target's series have been marked stale, with no scrape since.</summary>
     public bool IsEnded => _turnsGone > 0 && _offered.Count == 0;
 
-    /// <summary>Another node of the cluster scrapes it.</summary>
+    /// <summary>Whether another node of the cluster scrapes the target.</summary>
     public bool IsElsewhere { get; private set; }
 
-    /// <summary>The scrape at work, or the last one.</summary>
+    /// <summary>The running scrape, or the last one.</summary>
     public Task Running { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Its samples wait for what follows, and a scrape was left out for that.</summary>
+    /// <summary>Whether backpressure on the target's samples has caused scrapes to be skipped.</summary>
     public bool IsBlocked => (_isSending && _hasSkipped) || _lateSends >= LateSendsMax;
 
     public bool IsHung => _isFetching && host.Time.GetElapsedTime(_fetchStarted) > Target.Timeout + HungAfter;
@@ -89,10 +90,11 @@ internal sealed class TargetScraper(
         }
     }
 
-    /// <summary>Begins a scrape, or the end of a target that is gone. Nothing may be running.</summary>
-    /// <param name="at">The time of its samples.</param>
-    /// <param name="isShared">Other nodes scrape targets of the same job.</param>
-    /// <exception cref="Exception">The scrape before failed for a reason that no target can give.</exception>
+    /// <summary>Starts a scrape, or marks the series of a removed target stale. No scrape may be running.</summary>
+    /// <param name="at">The timestamp for the samples.</param>
+    /// <param name="isShared">Whether other nodes scrape targets of the same job.</param>
+    /// <exception cref="Exception">Rethrows an unexpected exception of the previous scrape. A target's failure never
+    /// causes one.</exception>
     public async ValueTask StartAsync(DateTimeOffset at, bool isShared, CancellationToken cancel)
     {
         var (before, job, target) = (Running, Job, Target);
@@ -105,8 +107,9 @@ internal sealed class TargetScraper(
             () => turns > 0 ? RetireAsync(turns, at, isShared, cancel) : ScrapeAsync(job, target, at, cancel), cancel);
     }
 
-    /// <summary>Forgets its series without an end: another node goes on with them. Nothing may be running.</summary>
-    /// <returns>Whether it was scraped here.</returns>
+    /// <summary>Forgets the target's series without marking them stale, because another node continues them. No scrape
+    /// may be running.</summary>
+    /// <returns>Whether this node had scraped the target.</returns>
     public bool Leave()
     {
         var wasHere = _samples is not null;
@@ -118,7 +121,7 @@ internal sealed class TargetScraper(
         return wasHere;
     }
 
-    /// <summary>The scrape before is still at work: this one is left out.</summary>
+    /// <summary>Records that a scrape was skipped because the previous one is still running.</summary>
     public void Skip()
     {
         Interlocked.Increment(ref _skipped);
@@ -135,7 +138,7 @@ internal sealed class TargetScraper(
 
     private async Task ScrapeAsync(ScrapeJob job, ScrapeTarget target, DateTimeOffset at, CancellationToken cancel)
     {
-        // Series are labelled by the rules and the target: where these change, the former series end just before.
+        // Series labels depend on the rules and the target. If these change, mark the old series stale just before.
         if (_madeFor != (job.Rules, target.Labels))
         {
             await EndAsync(at.AddMilliseconds(-1), cancel);
@@ -155,7 +158,7 @@ internal sealed class TargetScraper(
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
-        if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds()); // it came back
+        if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds()); // the target is back
         var outcome = new Outcome(
             answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept,
             Classify(target, answer, counts));
@@ -168,9 +171,9 @@ internal sealed class TargetScraper(
                 answer.Failure == ScrapeFailure.BodySizeLimit ? -1 : page.Written.Length);
         }
 
-        // Pages grow and shrink a little. What was too large says nothing about the next one.
+        // Allow for slight growth of the page. A failed scrape says nothing about the next size.
         _pageBytes = answer.Failure == ScrapeFailure.None ? page.Written.Length + page.Written.Length / 16 : 0;
-        page.Dispose(); // what follows may take its time
+        page.Dispose(); // free the buffer before sending, which may be slow
         if (answer.Failure != ScrapeFailure.None)
             FailureLog.Write(job.Options.ScrapeFailureLogFile, at, target, answer.Problem, host);
         Note(answer.Failure, counts, outcome);
@@ -181,14 +184,14 @@ internal sealed class TargetScraper(
         _unscraped.NoteScraped(this, round);
     }
 
-    /// <summary>Ends the series of a removed target. Those that another address can continue wait for it first.
-    /// </summary>
+    /// <summary>Marks the series of a removed target stale. Series that a target at another address could continue
+    /// first wait for such a successor.</summary>
     private async Task RetireAsync(int turn, DateTimeOffset at, bool isShared, CancellationToken cancel)
     {
         if (_samples is null) return;
         if (turn == 1)
         {
-            // The successor may be scraped on another node, where this one cannot see it: then no marker is safe.
+            // In a cluster, the successor may be scraped on another node, so no stale marker is safe.
             var portable = _samples.ReleasePortableSeries();
             if (!isShared) handover.Offer(_offered = portable);
             await EndAsync(at, cancel);

@@ -8,9 +8,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary><c>prometheus.exporter.blackbox</c>: asks servers from outside, over HTTP, TCP, ICMP and DNS. Each scrape
-/// of a target is a probe.</summary>
-/// <param name="createSocket">Null: the system call.</param>
+/// <summary><c>prometheus.exporter.blackbox</c>: probes servers over HTTP, TCP, ICMP and DNS. Each scrape of a target
+/// runs one probe.</summary>
+/// <param name="createSocket">Creates the sockets of ICMP probes. If null, real sockets are used.</param>
 internal sealed class BlackboxComponent(
     IComponentHost host, ExporterPages pages,
     Func<AddressFamily, SocketType, ProtocolType, Socket>? createSocket = null)
@@ -61,7 +61,8 @@ internal sealed class BlackboxComponent(
         Report();
     }
 
-    /// <summary>A target that fails its probe is a result, not a fault of this component.</summary>
+    /// <summary>Reports the component's health. A failed probe is a result, and not a fault of this
+    /// component.</summary>
     private void Report()
     {
         lock (_reporting)
@@ -84,7 +85,7 @@ internal sealed class BlackboxComponent(
         }
     }
 
-    /// <summary>What the exporter says of itself wins over the target's labels.</summary>
+    /// <summary>Builds a target's labels. The exporter's own labels override the configured ones.</summary>
     private Dictionary<string, string> LabelsOf(ProbeTarget target)
     {
         var labels = new Dictionary<string, string>(target.Labels, StringComparer.Ordinal);

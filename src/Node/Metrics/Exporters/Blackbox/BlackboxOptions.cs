@@ -45,7 +45,7 @@ public sealed record BlackboxOptions : IValidated
         if (problem.Length > 0) problems.Add("config", problem);
     }
 
-    /// <summary>All targets, from wherever they come.</summary>
+    /// <summary>Returns the targets from both the <c>target</c> blocks and the <c>targets</c> argument.</summary>
     public IEnumerable<ProbeTarget> AllTargets() => Targets.Concat(Discovered.Select(ProbeTarget.From));
 
     internal bool UsesModule(string name) => AllTargets().Any(target => name == (target.Module.Length > 0

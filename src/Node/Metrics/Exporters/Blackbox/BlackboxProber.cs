@@ -8,17 +8,17 @@ using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>How a target was when it was asked last.</summary>
-/// <param name="Problem">Null where the probe succeeded.</param>
+/// <summary>The result of a target's latest probe.</summary>
+/// <param name="Problem">Why the probe failed, or null if it succeeded.</param>
 public sealed record ProbeStatus(string Target, string Module, string? Problem, DateTimeOffset At)
 {
     /// <summary>The <c>target</c> label of findings. A copy with a masked target keeps it.</summary>
     internal string Label { get; } = new DisplayUrl(Target).Bare;
 
-    /// <summary>With a problem: the first of the consecutive failures.</summary>
+    /// <summary>When the current run of consecutive failures began. Meaningful only if there is a problem.</summary>
     internal DateTimeOffset FailingSince { get; init; }
 
-    /// <summary>The longest time between two probes; zero after the first.</summary>
+    /// <summary>The longest observed time between two probes, or zero after the first probe.</summary>
     internal TimeSpan Interval { get; init; }
 
     /// <inheritdoc cref="Probe.ExpiresAt"/>
@@ -29,15 +29,16 @@ public sealed record ProbeStatus(string Target, string Module, string? Problem, 
 }
 
 /// <summary>Runs the modules of a configuration against targets.</summary>
-/// <param name="known">Targets of the configuration: others are asked for this process alone.</param>
-/// <param name="margin">A probe ends this long before the scrape that wants it.</param>
+/// <param name="known">The configured targets. Other targets can be probed only by in-process scrapes.</param>
+/// <param name="margin">How much shorter a probe's timeout is than that of its scrape.</param>
 internal sealed class BlackboxProber(
     IReadOnlyDictionary<string, ProbeModule> modules, IReadOnlySet<string> known, TimeSpan margin, IcmpSockets icmp,
     TimeProvider time) : IProber
 {
     public const string DefaultModule = "http_2xx";
 
-    /// <summary>Targets may come and go; the last of each are shown.</summary>
+    /// <summary>Maximum number of statuses beyond those of the configured targets. Above it, all statuses are
+    /// cleared.</summary>
     private const int StatusesMax = 1000;
 
     private static readonly Family Success = Family.Gauge(
@@ -50,7 +51,8 @@ internal sealed class BlackboxProber(
 
     public IReadOnlyList<ProbeStatus> Statuses => [.. _last.Values.Select(MaskSecrets)];
 
-    /// <summary>Continues the results of the targets that a reload has not removed.</summary>
+    /// <summary>Takes over the latest results from the previous prober, except for targets that the reload
+    /// removed.</summary>
     public void Succeed(BlackboxProber former)
     {
         foreach (var (key, status) in former._last)

@@ -5,7 +5,7 @@ using Weir.Protocol.Dns;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>Prober <c>dns</c>: asks the target, which is a name server, for records.</summary>
+/// <summary>The <c>dns</c> prober, which queries the target name server for records.</summary>
 internal sealed class DnsProbe(DnsProbeOptions options, Probe probe)
 {
     private const ushort Port = 53;

@@ -5,12 +5,12 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>Prober <c>http</c>: asks for a page over a connection of its own, and times each part of that.</summary>
+/// <summary>The <c>http</c> prober, which sends a request over a new connection, and times each phase.</summary>
 internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
 {
     private const int RedirectsMax = 10;
 
-    /// <summary>Patterns look at a body in one piece.</summary>
+    /// <summary>Default size limit for a body that must be buffered for regular expressions.</summary>
     private const int BodyBytesMax = 16 * 1024 * 1024;
 
     private static readonly Family Duration = Family.Gauge(
@@ -40,8 +40,8 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
     private int _redirects;
     private long _bodyLength;
 
-    /// <returns>Whether the answer is as it should be.</returns>
-    /// <exception cref="HttpRequestException">There was none.</exception>
+    /// <returns>Whether the response meets the module's conditions.</returns>
+    /// <exception cref="HttpRequestException">No response was received.</exception>
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         var text = probe.Target.Contains("://", StringComparison.Ordinal) ? probe.Target : "http://" + probe.Target;
@@ -116,8 +116,8 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         request.Headers.Authorization = Credentials.Basic(user.UserName, user.Password);
     }
 
-    /// <summary>Sites often redirect to another port or to <c>www</c>. A probe of an IP address names its site in the
-    /// <c>Host</c> header.</summary>
+    /// <summary>Whether a redirect stays within the target's domain, as one to another port or to <c>www</c> does. A
+    /// probe of an IP address names its domain in the <c>Host</c> header.</summary>
     private static bool IsInDomainOf(Uri target, HttpRequestMessage request)
     {
         return IsIn(target.IdnHost) || (request.Headers.Host is { } site && IsIn(site.Split(':')[0]));
@@ -148,7 +148,8 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         return isSecure || !options.FailsIfNotTls || probe.Fail("the connection did not use TLS");
     }
 
-    /// <returns>Empty where nobody looks at it; null where it is too long.</returns>
+    /// <returns>The body, which is empty unless <paramref name="isKept"/> is true. Null if the body is too
+    /// long.</returns>
     private async ValueTask<byte[]?> ReadAsync(HttpResponseMessage answer, bool isKept, CancellationToken cancel)
     {
         var limit = options.BodySizeLimit.Bytes > 0 ? options.BodySizeLimit.Bytes

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>Prober <c>icmp</c>: an echo, as ping sends it.</summary>
+/// <summary>The <c>icmp</c> prober, which sends an echo request, as ping does.</summary>
 internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSockets sockets)
 {
     private const int HeaderBytes = 8;
@@ -21,7 +21,7 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
 
     private static int _sequence = Random.Shared.Next(ushort.MaxValue);
 
-    /// <exception cref="SocketException">It may not be sent, or there is no way to the target.</exception>
+    /// <exception cref="SocketException">Sending is not permitted, or there is no route to the target.</exception>
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         var (address, resolve) = await probe.ResolveAsync(probe.Target, options.Route, cancel);
@@ -32,7 +32,7 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
             var started = probe.Now;
             using var socket = Open(address, out var isRaw);
             var echo = EchoFor(address);
-            await socket.ConnectAsync(new IPEndPoint(address, 0), cancel); // others' answers stay away
+            await socket.ConnectAsync(new IPEndPoint(address, 0), cancel); // filters out other hosts
             setup = probe.SecondsSince(started);
             started = probe.Now;
             await socket.SendAsync(echo, cancel);
@@ -48,7 +48,8 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
         }
     }
 
-    /// <param name="isRaw">Its answers may be meant for others, and those of IPv4 come with their header.</param>
+    /// <param name="isRaw">Whether the socket is raw. It then also receives replies for other processes, and IPv4
+    /// replies include the IP header.</param>
     private Socket Open(IPAddress address, out bool isRaw)
     {
         var socket = sockets.Open(address.AddressFamily);
@@ -69,7 +70,7 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
         for (var i = 0; i < echo.Length; i += 2)
             sum += (uint)(echo[i] << 8) + (i + 1 < echo.Length ? echo[i + 1] : 0u);
         while (sum > ushort.MaxValue) sum = (sum & ushort.MaxValue) + (sum >> 16);
-        BinaryPrimitives.WriteUInt16BigEndian(echo.AsSpan(2), (ushort)~sum); // the kernel does it for IPv6
+        BinaryPrimitives.WriteUInt16BigEndian(echo.AsSpan(2), (ushort)~sum); // for IPv6, the kernel computes it
         return echo;
     }
 
@@ -77,7 +78,7 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
     {
         var buffer = new byte[ushort.MaxValue];
         var hasHeader = isRaw && socket.AddressFamily == AddressFamily.InterNetwork;
-        var compared = isRaw ? 4..8 : 6..8; // the kernel has numbers of its own for other sockets
+        var compared = isRaw ? 4..8 : 6..8; // on a datagram socket, the kernel replaces the identifier
         while (true)
         {
             var length = await socket.ReceiveAsync(buffer, cancel);

@@ -5,13 +5,14 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 /// <summary>Opens the sockets of ICMP probes, and remembers whether the kernel permits that.</summary>
 /// <remarks>A raw socket needs CAP_NET_RAW, and a datagram socket a group in <c>net.ipv4.ping_group_range</c>.
 /// </remarks>
-/// <param name="create">The system call.</param>
+/// <param name="create">Creates a socket.</param>
 /// <param name="changed">Called when <see cref="IsDenied"/> has changed.</param>
 internal sealed class IcmpSockets(Func<AddressFamily, SocketType, ProtocolType, Socket> create, Action changed)
 {
     private volatile bool _isDenied;
 
-    /// <summary>The last attempt failed for lack of a permission, so its probe says nothing about the target.</summary>
+    /// <summary>Whether the last attempt failed for lack of permission, so that its probe says nothing about the
+    /// target.</summary>
     public bool IsDenied => _isDenied;
 
     /// <exception cref="SocketException">Neither kind of socket can be opened.</exception>

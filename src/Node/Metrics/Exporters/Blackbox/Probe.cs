@@ -4,8 +4,8 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>One look at one target: what is found out about it, and why it failed.</summary>
-/// <param name="target">As the configuration writes it.</param>
+/// <summary>One probe of one target, with its metrics and its failure reason.</summary>
+/// <param name="target">The target's address, as configured.</param>
 internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
 {
     private static readonly Family LookupTime = Family.Gauge(
@@ -24,37 +24,38 @@ internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
 
     public FamilyPage Page => page;
 
-    /// <summary>Why it failed; "" while it has not.</summary>
+    /// <summary>Why the probe failed, or "" if it has not failed.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>When the first of the server's certificates expires; null if it has shown none.</summary>
+    /// <summary>The earliest expiry among the server's certificates, or null if it presented none.</summary>
     public DateTimeOffset? ExpiresAt { get; set; }
 
-    /// <summary>For how long that certificate was issued.</summary>
+    /// <summary>The total validity period of the certificate that expires first.</summary>
     public TimeSpan Lifetime { get; set; }
 
     public long Now => time.GetTimestamp();
 
     public double SecondsSince(long start) => time.GetElapsedTime(start).TotalSeconds;
 
-    /// <returns>False.</returns>
+    /// <returns>Always false, so that a prober can return the result.</returns>
     public bool Fail(string problem)
     {
         Problem = problem;
         return false;
     }
 
-    /// <summary>Says whether the answer was refused by a pattern.</summary>
-    /// <param name="problem">"" where it was not.</param>
-    /// <returns>Whether it passes.</returns>
+    /// <summary>Records whether the response failed a regular expression check.</summary>
+    /// <param name="problem">The failure reason, or "" if the checks passed.</param>
+    /// <returns>Whether the checks passed.</returns>
     public bool PassesPatterns(string problem)
     {
         page.Add(DueToPattern, problem.Length > 0 ? 1 : 0);
         return problem.Length == 0 || Fail(problem);
     }
 
-    /// <summary>Chooses the address that is asked.</summary>
-    /// <returns>And how long that took; null, and it has failed, where the host has none.</returns>
+    /// <summary>Resolves a host, and chooses the address to probe.</summary>
+    /// <returns>The address and the duration of the lookup. If there is no address, it is null, and the probe has
+    /// failed.</returns>
     public async ValueTask<(IPAddress? Address, double Seconds)> ResolveAsync(
         string host, ProbeRoute route, CancellationToken cancel)
     {
@@ -81,8 +82,8 @@ internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
         return (chosen, seconds);
     }
 
-    /// <summary>Opens a connection from the address that the module names.</summary>
-    /// <exception cref="SocketException">It cannot be had.</exception>
+    /// <summary>Opens a connection, from the module's source address if it has one.</summary>
+    /// <exception cref="SocketException">The connection failed.</exception>
     public static async ValueTask<Socket> ConnectAsync(
         IPEndPoint to, ProbeRoute route, ProtocolType protocol, CancellationToken cancel)
     {
@@ -102,6 +103,6 @@ internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
         }
     }
 
-    /// <summary>FNV-1a of the 16 bytes that Go keeps of any address.</summary>
+    /// <summary>Computes FNV-1a of the address in its 16-byte form, as Go stores it.</summary>
     private static uint HashOf(IPAddress address) => Fnv1a.Add32(Fnv1a.Start32, address.MapToIPv6().GetAddressBytes());
 }

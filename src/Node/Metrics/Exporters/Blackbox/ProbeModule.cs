@@ -7,7 +7,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>How a module asks its targets.</summary>
+/// <summary>The protocol with which a module probes its targets.</summary>
 public enum ProbeKind
 {
     Http,
@@ -15,11 +15,11 @@ public enum ProbeKind
     Dns,
     Icmp,
 
-    /// <summary>Known, so that the other modules of a file with it work.</summary>
+    /// <summary>Not supported, but accepted so that the other modules in the same file work.</summary>
     Grpc,
 }
 
-/// <summary>Which addresses of a host are taken.</summary>
+/// <summary>The IP version that a probe prefers.</summary>
 public enum ProbeProtocol
 {
     [Spelling("ip6")]
@@ -29,13 +29,13 @@ public enum ProbeProtocol
     Ip4,
 }
 
-/// <summary>A module of blackbox_exporter's file: what is asked, and what counts as success.</summary>
+/// <summary>A module in a blackbox_exporter configuration: how to probe, and what counts as success.</summary>
 public sealed record ProbeModule : IValidated
 {
     [Argument("prober", Required = true)]
     public ProbeKind Prober { get; init; }
 
-    /// <summary>0: the scrape's, a little shortened.</summary>
+    /// <summary>The probe's timeout. 0 means slightly less than the scrape's timeout.</summary>
     [Argument("timeout")]
     public TimeSpan Timeout { get; init; }
 
@@ -64,8 +64,9 @@ public sealed record ProbeModule : IValidated
     }
 
     /// <summary>Reads the modules of a file.</summary>
-    /// <param name="problem">The first mistake; "" otherwise.</param>
-    /// <param name="isUsed">A mistake in any other module only makes that module unusable. Null: all are used.</param>
+    /// <param name="problem">The first error, or "" if there is none.</param>
+    /// <param name="isUsed">Returns whether a target uses a module. An error in an unused module only makes that module
+    /// unusable. If null, all count as used.</param>
     public static IReadOnlyDictionary<string, ProbeModule> ReadAll(
         string yaml, out string problem, Func<string, bool>? isUsed = null)
     {
@@ -90,7 +91,7 @@ public sealed record ProbeModule : IValidated
         return modules;
     }
 
-    /// <summary>Patterns of an argument; one that is none is a problem of it.</summary>
+    /// <summary>Adds a problem for each invalid regular expression of an argument.</summary>
     internal static void CheckPatterns(IEnumerable<string> patterns, string name, OptionProblems problems)
     {
         foreach (var pattern in patterns)
@@ -105,16 +106,16 @@ public sealed record ProbeRoute
     [Argument("preferred_ip_protocol")]
     public ProbeProtocol Preferred { get; init; }
 
-    /// <summary>Whether the other protocol is taken where the host has no address of the preferred one.</summary>
+    /// <summary>Whether to use the other IP version if the host has no address of the preferred one.</summary>
     [Argument("ip_protocol_fallback")]
     public bool FallsBack { get; init; } = true;
 
-    /// <summary>Address of this host that is sent from; "" for the one that the system chooses.</summary>
+    /// <summary>The local address to send from. If empty, the system chooses.</summary>
     [Argument("source_ip_address")]
     public string Source { get; init; } = "";
 }
 
-/// <summary>What a header of an answer is held against.</summary>
+/// <summary>A regular expression check on a response header.</summary>
 public sealed record HeaderMatch : IValidated
 {
     [Argument("header", Required = true)]
@@ -123,7 +124,7 @@ public sealed record HeaderMatch : IValidated
     [Argument("regexp", Required = true)]
     public string Pattern { get; init; } = "";
 
-    /// <summary>Whether answers without the header pass.</summary>
+    /// <summary>Whether responses without the header pass.</summary>
     [Argument("allow_missing")]
     public bool AllowsMissing { get; init; }
 
@@ -136,7 +137,7 @@ public sealed record HeaderMatch : IValidated
     }
 }
 
-/// <summary>How the body of an answer may be packed.</summary>
+/// <summary>The compression that is accepted for a response body.</summary>
 public enum ProbeCompression
 {
     Gzip,
@@ -155,11 +156,11 @@ public sealed record HttpProbeOptions : IValidated
     [Inline]
     public HttpClientOptions Client { get; init; } = new();
 
-    /// <summary>Empty: 200 to 299.</summary>
+    /// <summary>Accepted status codes. If empty, 200 to 299 are accepted.</summary>
     [Argument("valid_status_codes")]
     public IReadOnlyList<int> ValidStatusCodes { get; init; } = [];
 
-    /// <summary><c>HTTP/1.1</c>, <c>HTTP/2.0</c>; empty: any.</summary>
+    /// <summary>Accepted versions, such as <c>HTTP/1.1</c> or <c>HTTP/2.0</c>. If empty, any is accepted.</summary>
     [Argument("valid_http_versions")]
     public IReadOnlyList<string> ValidVersions { get; init; } = [];
 
@@ -173,7 +174,7 @@ public sealed record HttpProbeOptions : IValidated
     [ShownAs(OptionKind.Secret)]
     public string Body { get; init; } = "";
 
-    /// <summary>Holds the body instead; read for each probe.</summary>
+    /// <summary>A file with the request body. It is read for each probe.</summary>
     [Argument("body_file")]
     public string BodyFile { get; init; } = "";
 
@@ -181,11 +182,11 @@ public sealed record HttpProbeOptions : IValidated
     [Argument("compression")]
     public ProbeCompression Compression { get; init; }
 
-    /// <summary>Whether a proxy alone looks up the target's name.</summary>
+    /// <summary>Whether to leave name resolution to the proxy.</summary>
     [Argument("skip_resolve_phase_with_proxy")]
     public bool LeavesNameToProxy { get; init; }
 
-    /// <summary>The former opposite of <c>follow_redirects</c>.</summary>
+    /// <summary>The deprecated inverse of <c>follow_redirects</c>.</summary>
     [Argument("no_follow_redirects")]
     public bool StaysPut { get; init; }
 
@@ -207,7 +208,8 @@ public sealed record HttpProbeOptions : IValidated
     [Block("fail_if_header_not_matches")]
     public IReadOnlyList<HeaderMatch> WantedHeaders { get; init; } = [];
 
-    /// <summary>Longest body; 0: any.</summary>
+    /// <summary>Maximum size of the response body. 0 means no limit, or 16 MiB if regular expressions check the
+    /// body.</summary>
     [Argument("body_size_limit")]
     public ByteSize BodySizeLimit { get; init; }
 
@@ -220,14 +222,14 @@ public sealed record HttpProbeOptions : IValidated
     }
 }
 
-/// <summary>A step of a talk over TCP: wait for a line, answer it, go over to TLS.</summary>
+/// <summary>One step of a TCP dialogue: wait for a line, send a line, and optionally start TLS.</summary>
 public sealed record TalkStep : IValidated
 {
-    /// <summary>Lines are read until one matches.</summary>
+    /// <summary>A regular expression. Lines are read until one matches it.</summary>
     [Argument("expect")]
     public string Expected { get; init; } = "";
 
-    /// <summary>A line; <c>${1}</c> is a group of what was expected.</summary>
+    /// <summary>The line to send. <c>${1}</c> refers to a capture group of <c>expect</c>.</summary>
     [Argument("send")]
     [ShownAs(OptionKind.Secret)]
     public string Answer { get; init; } = "";
@@ -249,7 +251,7 @@ public sealed record ExpectLabel : IValidated
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary><c>${1}</c> is a group of what was expected.</summary>
+    /// <summary>The label's value. <c>${1}</c> refers to a capture group of <c>expect</c>.</summary>
     [Argument("value")]
     public string Value { get; init; } = "";
 
@@ -285,12 +287,12 @@ public sealed record IcmpProbeOptions
     [Argument("dont_fragment")]
     public bool DontFragment { get; init; }
 
-    /// <summary>Bytes that the echo carries; 0: 28.</summary>
+    /// <summary>The payload size of the echo request in bytes. 0 means 28.</summary>
     [Argument("payload_size")]
     [Range(Min = "0", Max = "65507")]
     public int PayloadBytes { get; init; }
 
-    /// <summary>How many routers it may pass; 0: as many as the system says.</summary>
+    /// <summary>The TTL or hop limit of the echo request. 0 means the system's default.</summary>
     [Argument("ttl")]
     [Range(Min = "0", Max = "255")]
     public int HopsMax { get; init; }
@@ -315,7 +317,7 @@ public sealed record DnsProbeOptions : IValidated
     [Argument("recursion_desired")]
     public bool Recurses { get; init; } = true;
 
-    /// <summary>Empty: NOERROR alone.</summary>
+    /// <summary>Accepted response codes. If empty, only NOERROR is accepted.</summary>
     [Argument("valid_rcodes")]
     public IReadOnlyList<string> ValidCodes { get; init; } = [];
 
@@ -337,13 +339,13 @@ public sealed record DnsProbeOptions : IValidated
     }
 }
 
-/// <summary>What records of an answer are held against, each as a zone file would have it.</summary>
+/// <summary>Regular expression checks on the records of a DNS response, each record in zone file format.</summary>
 public sealed record RecordRules : IValidated
 {
     [Argument("fail_if_matches_regexp")]
     public IReadOnlyList<string> NoneMay { get; init; } = [];
 
-    /// <summary>In spite of its name the exporter fails unless all match; so do we.</summary>
+    /// <summary>Despite the name, the probe fails unless all records match, as in blackbox_exporter.</summary>
     [Argument("fail_if_all_match_regexp")]
     public IReadOnlyList<string> AllMatch { get; init; } = [];
 

@@ -6,7 +6,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>Prober <c>tcp</c>: opens a connection and, where the module says so, talks line by line.</summary>
+/// <summary>The <c>tcp</c> prober, which opens a connection, and runs the module's line-based dialogue, if
+/// any.</summary>
 internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
 {
     private const int LineBytesMax = 64 * 1024;
@@ -15,8 +16,8 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
 
     private readonly TlsFacts _tls = new();
 
-    /// <exception cref="IOException">The connection broke, or is refused by TLS.</exception>
-    /// <exception cref="SocketException">There is none.</exception>
+    /// <exception cref="IOException">The connection broke, or the TLS handshake failed.</exception>
+    /// <exception cref="SocketException">The connection could not be opened.</exception>
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         var colon = probe.Target.LastIndexOf(':');
@@ -48,7 +49,7 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
         }
     }
 
-    /// <returns>Why the talk ends here; "" where it goes on.</returns>
+    /// <returns>Why the step failed, or "" if it succeeded.</returns>
     private async ValueTask<string> TakeAsync(Stream stream, TalkStep step, CancellationToken cancel)
     {
         var answer = step.Answer;
@@ -68,8 +69,8 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
         return "";
     }
 
-    /// <summary>Byte by byte: what follows the line may belong to TLS.</summary>
-    /// <returns>Null at the end.</returns>
+    /// <summary>Reads a line byte by byte, because the bytes after it may belong to TLS.</summary>
+    /// <returns>Null at the end of the stream, or if the line is too long.</returns>
     private static async ValueTask<string?> ReadLineAsync(Stream stream, CancellationToken cancel)
     {
         var line = new byte[LineBytesMax];

@@ -7,7 +7,7 @@ using Weir.Node.Platform.Http.Clients;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>What a server shows of itself in a TLS handshake: above all, when its certificate ends.</summary>
+/// <summary>Collects the details of a probe's TLS handshake, such as the certificate's expiry.</summary>
 internal sealed class TlsFacts : IHandshakeObserver
 {
     private const string AlternativeNames = "2.5.29.17";
@@ -34,16 +34,16 @@ internal sealed class TlsFacts : IHandshakeObserver
     private SslProtocols _protocol;
     private TlsCipherSuite _cipher;
 
-    /// <summary>A handshake was completed.</summary>
+    /// <summary>Whether a handshake has completed.</summary>
     public bool IsKnown { get; private set; }
 
-    /// <summary>The handshake is done.</summary>
+    /// <summary>Records the protocol and cipher of a completed handshake.</summary>
     public void Note(SslStream stream) =>
         (IsKnown, _protocol, _cipher) = (true, stream.SslProtocol, stream.NegotiatedCipherSuite);
 
     public void AddTo(Probe probe)
     {
-        // An expired certificate fails the handshake.
+        // Record the expiry even without a completed handshake, because an expired certificate fails it.
         if (_earliest != default) probe.ExpiresAt = new DateTimeOffset(_earliest.ToUniversalTime());
         if (_earliest != default) probe.Lifetime = _lifetime;
         if (!IsKnown) return;

@@ -8,7 +8,8 @@ internal sealed class BlockDevices
 {
     private readonly Dictionary<string, BlockDevice> _devices = new(StringComparer.Ordinal);
 
-    /// <param name="text">A line a device: major, minor, name, then numbers.</param>
+    /// <param name="text">The content of <c>/proc/diskstats</c>. Each line has a device's major, minor, name and
+    /// counters.</param>
     public BlockDevices(ReadOnlySpan<byte> text)
     {
         foreach (var range in text.Split((byte)'\n'))
@@ -35,24 +36,24 @@ internal sealed class BlockDevices
         }
     }
 
-    /// <param name="numbers">Major and minor, <c>8:0</c>.</param>
+    /// <param name="numbers">The major and minor numbers, such as <c>8:0</c>.</param>
     public BlockDevice? Find(string numbers) => _devices.GetValueOrDefault(numbers);
 
     /// <param name="name">Such as <c>/dev/sda1</c>.</param>
     public BlockDevice? FindByName(string name) => _devices.Values.FirstOrDefault(device => device.Name == name);
 
-    /// <returns>The numbers themselves for a device that is not listed.</returns>
+    /// <returns>The device's name, or the numbers themselves if the device is not listed.</returns>
     public string NameOf(string numbers) => Find(numbers)?.Name ?? numbers;
 }
 
-/// <summary>A block device and what was done with it since boot.</summary>
+/// <summary>A block device with its I/O counters since boot.</summary>
 internal sealed record BlockDevice(string Name)
 {
     public long Reads { get; init; }
 
     public long MergedReads { get; init; }
 
-    /// <summary>Of 512 bytes, whatever the device's are.</summary>
+    /// <summary>Sectors read, in units of 512 bytes regardless of the device's sector size.</summary>
     public long ReadSectors { get; init; }
 
     public long ReadMilliseconds { get; init; }
@@ -65,11 +66,11 @@ internal sealed record BlockDevice(string Name)
 
     public long WriteMilliseconds { get; init; }
 
-    /// <summary>Requests that are not done yet.</summary>
+    /// <summary>The number of I/O requests in progress.</summary>
     public long Running { get; init; }
 
     public long BusyMilliseconds { get; init; }
 
-    /// <summary>The time of each request added up.</summary>
+    /// <summary>The sum of the durations of all requests.</summary>
     public long WeightedMilliseconds { get; init; }
 }

@@ -1,6 +1,6 @@
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>What the kernel says of one cgroup, the same for both versions of cgroups. What a version does not know is
+/// <summary>The resource usage of one cgroup, for both cgroup versions. Values that a version does not provide are
 /// 0.</summary>
 internal sealed class CgroupUsage
 {
@@ -11,10 +11,10 @@ internal sealed class CgroupUsage
 
     public double CpuSystem { get; set; }
 
-    /// <summary>By CPU; empty where the kernel does not tell them apart.</summary>
+    /// <summary>CPU seconds for each CPU. Empty if the kernel has no per-CPU values.</summary>
     public List<double> CpuEach { get; } = [];
 
-    /// <summary>Periods in which a quota of CPU time was watched.</summary>
+    /// <summary>The number of elapsed enforcement periods of the CPU quota.</summary>
     public long Periods { get; set; }
 
     public long ThrottledPeriods { get; set; }
@@ -25,15 +25,15 @@ internal sealed class CgroupUsage
 
     public double BurstSeconds { get; set; }
 
-    /// <summary>Bytes, files in the page cache included.</summary>
+    /// <summary>Memory usage in bytes, including the page cache.</summary>
     public long Memory { get; set; }
 
     public long MemoryMax { get; set; }
 
-    /// <summary>Files in the page cache.</summary>
+    /// <summary>Bytes in the page cache.</summary>
     public long Cache { get; set; }
 
-    /// <summary>Memory of processes that is no file.</summary>
+    /// <summary>Bytes of anonymous memory, which is not backed by a file.</summary>
     public long Anonymous { get; set; }
 
     public long Mapped { get; set; }
@@ -44,7 +44,7 @@ internal sealed class CgroupUsage
 
     public long ActiveFiles { get; set; }
 
-    /// <summary>What the kernel gives back first.</summary>
+    /// <summary>Bytes of inactive page cache, which the kernel reclaims first.</summary>
     public long InactiveFiles { get; set; }
 
     public long DirtyFiles { get; set; }
@@ -54,7 +54,7 @@ internal sealed class CgroupUsage
     /// <summary>How often memory reached its limit.</summary>
     public long LimitHits { get; set; }
 
-    /// <summary>How often processes were slowed down for memory.</summary>
+    /// <summary>How often processes were throttled for exceeding <c>memory.high</c>.</summary>
     public long HighEvents { get; set; }
 
     public long Faults { get; set; }
@@ -69,18 +69,18 @@ internal sealed class CgroupUsage
 
     public long AnonymousRefaults { get; set; }
 
-    /// <summary>Processes that were killed for memory.</summary>
+    /// <summary>The number of processes that the OOM killer has killed.</summary>
     public long OutOfMemoryKills { get; set; }
 
-    /// <summary>Threads, and how many there may be; 0 for no limit.</summary>
+    /// <summary>The current number of threads. <see cref="ThreadsMax"/> is their limit, or 0 for none.</summary>
     public long Threads { get; set; }
 
     public long ThreadsMax { get; set; }
 
-    /// <summary>Traffic with block devices.</summary>
+    /// <summary>The I/O counters for each block device.</summary>
     public List<DeviceTraffic> Devices { get; } = [];
 
-    /// <summary>Seconds in which some, or all, tasks waited; null where the kernel does not count them.</summary>
+    /// <summary>Pressure stall information (PSI) for the CPU. Null if the kernel does not provide it.</summary>
     public Pressure? CpuPressure { get; set; }
 
     public Pressure? MemoryPressure { get; set; }
@@ -103,25 +103,25 @@ internal sealed record DeviceTraffic(string Device)
 }
 
 /// <param name="Waiting">Seconds in which at least one task waited.</param>
-/// <param name="Stalled">Seconds in which all did.</param>
+/// <param name="Stalled">Seconds in which all tasks waited.</param>
 internal sealed record Pressure(double Waiting, double Stalled);
 
-/// <summary>What a cgroup may use; 0 for no limit.</summary>
+/// <summary>The resource limits of a cgroup. 0 means no limit.</summary>
 internal sealed record CgroupLimits
 {
-    /// <summary>Microseconds.</summary>
+    /// <summary>The period of the CPU quota, in microseconds.</summary>
     public long CpuPeriod { get; init; }
 
     /// <summary>Microseconds of CPU time in a period.</summary>
     public long CpuQuota { get; init; }
 
-    /// <summary>Its weight among others; 1024 is the default.</summary>
+    /// <summary>The cgroup's relative CPU weight. The default is 1024.</summary>
     public long CpuShares { get; init; }
 
     public long Memory { get; init; }
 
     public long MemoryAndSwap { get; init; }
 
-    /// <summary>What it keeps when memory is short.</summary>
+    /// <summary>The bytes of memory that the cgroup keeps under memory pressure.</summary>
     public long MemoryReserved { get; init; }
 }

@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 namespace Weir.Node.Metrics.Exporters.Containers;
 
 /// <summary>The kernel's tree of cgroups.</summary>
-/// <remarks>Not for use from two threads at once.</remarks>
+/// <remarks>Not thread-safe.</remarks>
 internal abstract class Cgroups
 {
     /// <summary>The path of the root, which is the whole host.</summary>
@@ -12,7 +12,7 @@ internal abstract class Cgroups
     protected const double Million = 1e6;
     protected const double Billion = 1e9;
 
-    // Beyond this the kernel means that there is no limit; it rounds the largest number to pages.
+    // Larger values mean "no limit", which the kernel writes as the largest number rounded to pages.
     private const long LimitMax = 1L << 62;
 
     private static readonly EnumerationOptions Folders = new()
@@ -22,7 +22,7 @@ internal abstract class Cgroups
 
     private byte[] _text = new byte[16 * 1024];
 
-    /// <param name="folder">Where they are mounted, <c>/sys/fs/cgroup</c>.</param>
+    /// <param name="folder">The cgroup mount point, such as <c>/sys/fs/cgroup</c>.</param>
     public static Cgroups Open(string folder) => File.Exists(Path.Combine(folder, "cgroup.controllers"))
         ? new CgroupsV2(folder)
         : new CgroupsV1(folder);
@@ -30,11 +30,11 @@ internal abstract class Cgroups
     /// <summary>Paths of all cgroups, <see cref="Root"/> included.</summary>
     public abstract IReadOnlyCollection<string> List();
 
-    /// <summary>Reads what a cgroup uses.</summary>
-    /// <returns>Null when it has gone.</returns>
+    /// <summary>Reads a cgroup's resource usage.</summary>
+    /// <returns>Null if the cgroup no longer exists.</returns>
     public abstract CgroupUsage? Read(string path, ContainerMetricKinds kinds);
 
-    /// <summary>Numbers of the processes in a cgroup, without those in cgroups below it.</summary>
+    /// <summary>Returns the PIDs of the processes in a cgroup, excluding its child cgroups.</summary>
     public IReadOnlyList<int> ReadProcesses(string path)
     {
         var processes = new List<int>();
@@ -49,12 +49,11 @@ internal abstract class Cgroups
         return processes;
     }
 
-    /// <returns>When the cgroup was made as far as the kernel remembers, in Unix seconds; 0 when it has
-    /// gone.</returns>
+    /// <returns>The cgroup's approximate creation time in Unix seconds, or 0 if it no longer exists.</returns>
     public long ReadCreated(string path)
     {
         var made = Directory.GetLastWriteTimeUtc(FolderOf(path));
-        return Math.Max(new DateTimeOffset(made).ToUnixTimeSeconds(), 0); // the year 1601 for what is not there
+        return Math.Max(new DateTimeOffset(made).ToUnixTimeSeconds(), 0); // .NET returns 1601 for a missing folder
     }
 
     /// <summary>The folder with the files of the cgroup itself.</summary>
@@ -74,11 +73,11 @@ internal abstract class Cgroups
     protected long ReadLimit(KernelFolder folder, ReadOnlySpan<byte> file) =>
         ReadNumber(folder, file) is var limit and > 0 and < LimitMax ? limit : 0;
 
-    /// <returns>Empty when there is no such file; valid until the next is read.</returns>
+    /// <returns>The file's content, valid until the next read. Empty if the file does not exist.</returns>
     protected ReadOnlySpan<byte> ReadText(KernelFolder folder, ReadOnlySpan<byte> file) =>
         folder.TryRead(file, ref _text, out var text) ? text : default;
 
-    /// <param name="key">With the blank behind it.</param>
+    /// <param name="key">The key, including its trailing space.</param>
     protected static long Find(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key) =>
         KernelFields.TryFind(text, key, out var number) ? number : 0;
 

@@ -73,7 +73,7 @@ internal sealed class CgroupsV1(string mounted) : Cgroups
         usage.Limits = usage.Limits with
         {
             CpuPeriod = ReadNumber(folder, "cpu.cfs_period_us"u8),
-            CpuQuota = Math.Max(ReadNumber(folder, "cpu.cfs_quota_us"u8), 0), // -1: none
+            CpuQuota = Math.Max(ReadNumber(folder, "cpu.cfs_quota_us"u8), 0), // -1 means no quota
             CpuShares = ReadNumber(folder, "cpu.shares"u8),
         };
         var text = ReadText(folder, "cpu.stat"u8);
@@ -118,7 +118,7 @@ internal sealed class CgroupsV1(string mounted) : Cgroups
             static (device, value) => device.Reads = value, static (device, value) => device.Writes = value);
     }
 
-    // 8:0 Read 4096, a line for each operation; at the end Total 4096 without a device.
+    // Parses lines such as "8:0 Read 4096", one for each operation. The last line, "Total 4096", has no device.
     private static void ReadDevices(
         ReadOnlySpan<byte> text, CgroupUsage usage, Action<DeviceTraffic, long> read,
         Action<DeviceTraffic, long> written)

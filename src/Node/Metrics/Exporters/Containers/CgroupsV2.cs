@@ -25,7 +25,7 @@ internal sealed class CgroupsV2(string mounted) : Cgroups
             ReadMemory(folder, usage);
             if (kinds.HasFlag(ContainerMetricKinds.DiskTraffic)) ReadDevices(ReadText(folder, "io.stat"u8), usage);
             usage.Threads = ReadNumber(folder, "pids.current"u8);
-            usage.ThreadsMax = ReadNumber(folder, "pids.max"u8); // max: none
+            usage.ThreadsMax = ReadNumber(folder, "pids.max"u8); // "max" reads as 0, meaning no limit
             if (!kinds.HasFlag(ContainerMetricKinds.Pressure)) return usage;
             usage.CpuPressure = ReadPressure(folder, "cpu.pressure"u8);
             usage.MemoryPressure = ReadPressure(folder, "memory.pressure"u8);
@@ -48,7 +48,7 @@ internal sealed class CgroupsV2(string mounted) : Cgroups
         usage.ThrottledSeconds = Find(text, "throttled_usec "u8) / Million;
         usage.BurstPeriods = Find(text, "nr_bursts "u8);
         usage.BurstSeconds = Find(text, "burst_usec "u8) / Million;
-        // 50000 100000, or max 100000: quota and period.
+        // The quota and the period, such as "50000 100000" or "max 100000".
         var limit = new KernelFields(ReadText(folder, "cpu.max"u8));
         var quota = limit.NextNumber();
         usage.Limits = usage.Limits with
@@ -57,7 +57,7 @@ internal sealed class CgroupsV2(string mounted) : Cgroups
         };
     }
 
-    // Engines turn shares of 2 to 262144 into weights of 1 to 10000 so: this is the way back.
+    // The inverse of how container engines convert shares of 2 to 262144 into weights of 1 to 10000.
     private static long ToShares(long weight) => weight == 0 ? 0 : 2 + (weight - 1) * 262142 / 9999;
 
     private void ReadMemory(KernelFolder folder, CgroupUsage usage)
@@ -92,7 +92,7 @@ internal sealed class CgroupsV2(string mounted) : Cgroups
         usage.AnonymousRefaults = Find(text, "workingset_refault_anon "u8);
     }
 
-    // 8:0 rbytes=4096 wbytes=0 rios=1 wios=0 dbytes=0 dios=0, a line for each device.
+    // Parses one line for each device, such as "8:0 rbytes=4096 wbytes=0 rios=1 wios=0 dbytes=0 dios=0".
     private static void ReadDevices(ReadOnlySpan<byte> text, CgroupUsage usage)
     {
         DeviceTraffic? device = null;
@@ -110,7 +110,7 @@ internal sealed class CgroupsV2(string mounted) : Cgroups
         }
     }
 
-    // some avg10=0.00 avg60=0.00 avg300=0.00 total=12345, then the same with full; microseconds.
+    // Parses "some avg10=0.00 avg60=0.00 avg300=0.00 total=12345" and a similar "full" line. Totals are microseconds.
     private Pressure? ReadPressure(KernelFolder folder, ReadOnlySpan<byte> file)
     {
         var text = ReadText(folder, file);

@@ -6,10 +6,11 @@ using static Weir.Node.Metrics.Exporters.Containers.ContainerFamilies;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>The metrics of cAdvisor: what cgroups use, with the names that the Docker engine gives them.</summary>
+/// <summary>Exports cAdvisor's metrics: the resource usage of cgroups, labelled with Docker's container
+/// names.</summary>
 internal sealed class ContainerExporter : IMetricsExporter
 {
-    // A page must come within a scrape's timeout, which is 10 s as a rule, whatever the engine does.
+    // A scrape must finish within its timeout, usually 10 s, even if the engine hangs.
     private static readonly TimeSpan EngineTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ContainerExporterOptions _options;
@@ -27,7 +28,7 @@ internal sealed class ContainerExporter : IMetricsExporter
     private string? _trouble;
 
     /// <param name="open">Connects to the engine.</param>
-    /// <param name="report">Receives the faults of each page.</param>
+    /// <param name="report">Called with the faults of each scrape.</param>
     public ContainerExporter(
         ContainerExporterOptions options, HostFolders host, Func<DockerEngine> open, LayerSizes sizes,
         TimeProvider time, Action<IReadOnlyList<Fault>> report)
@@ -49,8 +50,8 @@ internal sealed class ContainerExporter : IMetricsExporter
     public async ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
     {
         var containers = await ListAsync(cancel);
-        _families.Clear(); // a scrape that failed has left its samples
-        // A host may do without an engine: that is no error.
+        _families.Clear(); // a failed scrape may have left samples
+        // A host without an engine is not an error. Only an engine that stops responding is.
         var isLost = _trouble is not null && _engine.Info.ServerVersion.Length > 0;
         _families.Add(ScrapeError, isLost ? 1 : 0);
         _machine.Add(_families, _engine.Info.ServerVersion, BuildInfo.Version);
@@ -80,7 +81,7 @@ internal sealed class ContainerExporter : IMetricsExporter
         if (isRoot)
         {
             _machine.Complete(usage);
-            // The devices themselves say more of the host.
+            // For the root cgroup, the host's device statistics are more complete.
             usage.Devices.Clear();
             _filesystems.AddHost(labels);
             _processes.AddNetwork(labels, id: 1);
@@ -126,7 +127,7 @@ internal sealed class ContainerExporter : IMetricsExporter
     {
         if (path == Cgroups.Root) return !_options.DisableRoot;
         if (container.Length > 0) return true;
-        // Each mount has a cgroup under systemd, and none ever has a process.
+        // systemd creates a cgroup for each mount unit, and these never have processes.
         if (path.EndsWith(".mount", StringComparison.Ordinal)) return false;
         return _options.AllowedCgroups.Any(prefix => prefix.Length > 0)
             ? BeginsWithAny(path, _options.AllowedCgroups) : !_options.DockerOnly;
@@ -170,7 +171,7 @@ internal sealed class ContainerExporter : IMetricsExporter
         if (_trouble is not null) yield return ExporterFaults.EngineUnavailable.Create().With("error", _trouble);
         if (_processes.IsDenied) yield return DeniedAccess.ToProcesses();
         if (_filesystems.DeniedPath is not { } path) yield break;
-        // The configuration names no mount point.
+        // Only a note, because the configuration does not ask for this mount point by name.
         yield return DeniedAccess.ToFiles("disk").With("path", path) with { Level = FaultLevel.Note };
     }
 }

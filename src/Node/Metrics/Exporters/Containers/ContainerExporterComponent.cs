@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary><c>prometheus.exporter.cadvisor</c>: what containers and other cgroups use.</summary>
+/// <summary><c>prometheus.exporter.cadvisor</c>: exports the resource usage of containers and other cgroups.</summary>
 internal sealed class ContainerExporterComponent : ExporterComponent<ContainerExporterOptions>
 {
     private readonly LayerSizes _sizes;
@@ -20,7 +20,7 @@ internal sealed class ContainerExporterComponent : ExporterComponent<ContainerEx
     protected override IMetricsExporter Create(ContainerExporterOptions options)
     {
         _options = options;
-        Open().Dispose(); // a certificate that cannot be read is said now
+        Open().Dispose(); // reports an unreadable certificate at load time
         if (options.Unused.ToList() is { Count: > 0 } unused)
             Log.Write(LogSeverity.Warn, Id, $"these settings have no effect: {string.Join(", ", unused)}");
         return new ContainerExporter(options, HostFolders.Find(), Open, _sizes, Time, faults => Host.Report(faults));

@@ -89,7 +89,7 @@ public sealed record ContainerExporterOptions : IValidated
 
     internal ContainerMetricKinds Kinds => ContainerMetricKindNames.Choose(EnabledMetrics, DisabledMetrics);
 
-    /// <summary>How to speak to an engine at a network address.</summary>
+    /// <summary>The HTTP client options for an engine at a network address.</summary>
     internal HttpClientOptions DockerClient => new()
     {
         Tls = UseDockerTls

@@ -1,6 +1,6 @@
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>What can be switched on and off.</summary>
+/// <summary>The kinds of container metrics that can be enabled and disabled.</summary>
 [Flags]
 internal enum ContainerMetricKinds
 {
@@ -18,10 +18,10 @@ internal enum ContainerMetricKinds
     Pressure = 1 << 10,
 }
 
-/// <summary>The kinds as the configuration names them.</summary>
+/// <summary>Maps the names in the configuration to <see cref="ContainerMetricKinds"/>.</summary>
 internal static class ContainerMetricKindNames
 {
-    /// <summary>What is off unless it is asked for.</summary>
+    /// <summary>The kinds that are disabled by default.</summary>
     private const ContainerMetricKinds OffByDefault =
         ContainerMetricKinds.Connections | ContainerMetricKinds.Datagrams | ContainerMetricKinds.Processes;
 
@@ -38,7 +38,7 @@ internal static class ContainerMetricKindNames
         ["process"] = ContainerMetricKinds.Processes,
         ["oom_event"] = ContainerMetricKinds.OutOfMemory,
         ["pressure"] = ContainerMetricKinds.Pressure,
-        // Alloy has these too; Weir writes no metric of them.
+        // Alloy accepts these too, but Weir has no metrics for them.
         ["advtcp"] = ContainerMetricKinds.None,
         ["app"] = ContainerMetricKinds.None,
         ["cpuLoad"] = ContainerMetricKinds.None,
@@ -56,11 +56,12 @@ internal static class ContainerMetricKindNames
 
     public static bool IsKnown(string name) => Known.ContainsKey(name);
 
-    /// <summary>Whether there are metrics of a known kind.</summary>
+    /// <summary>Whether Weir has metrics for a known kind.</summary>
     public static bool IsWritten(string name) => Known[name] != ContainerMetricKinds.None;
 
-    /// <param name="enabled">Only these; empty for all but those that are off.</param>
-    /// <param name="disabled">Replaces what is off by default; null for that.</param>
+    /// <param name="enabled">The only kinds to enable. If empty, all kinds are enabled except the disabled
+    /// ones.</param>
+    /// <param name="disabled">The kinds to disable, or null for the defaults.</param>
     public static ContainerMetricKinds Choose(IReadOnlyList<string> enabled, IReadOnlyList<string>? disabled)
     {
         if (enabled.Count > 0) return Join(enabled);

@@ -3,8 +3,9 @@ using Kinds = Weir.Node.Metrics.Exporters.Containers.ContainerMetricKinds;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>Writes what a cgroup uses as samples of one container.</summary>
-/// <param name="deviceOf">The name of a block device, <c>/dev/sda</c>, by its numbers.</param>
+/// <summary>Writes a cgroup's resource usage as the samples of one container.</summary>
+/// <param name="deviceOf">Returns a block device's name, such as <c>/dev/sda</c>, for its major and minor
+/// numbers.</param>
 internal sealed class ContainerSamples(FamilyPage page, Kinds kinds, Func<string, string> deviceOf)
 {
     public void Add(SampleLabels labels, CgroupUsage usage)

@@ -6,31 +6,34 @@ using Weir.Node.Platform.Linux;
 namespace Weir.Node.Metrics.Exporters.Containers;
 
 /// <summary>A running container as the engine knows it.</summary>
-/// <param name="Details">As they were when it started or was renamed.</param>
+/// <param name="Details">The inspect result from when the container was first seen after its start or last
+/// rename.</param>
 internal sealed record EngineContainer(ContainerListResponse Summary, ContainerDetails Details)
 {
-    /// <summary>1 healthy, 0 not yet or not, -1 when nothing checks it.</summary>
+    /// <summary>1 if the container is healthy, 0 if it is starting or unhealthy, and -1 if it has no health
+    /// check.</summary>
     public int Health =>
         Summary.Status.Contains("(healthy)", StringComparison.Ordinal) ? 1
         : Summary.Status.Contains("(unhealthy)", StringComparison.Ordinal)
             || Summary.Status.Contains("(health: starting)", StringComparison.Ordinal) ? 0
         : -1;
 
-    /// <summary>The name it was started with. The summary has a digest instead, once the tag names a newer image.
-    /// </summary>
+    /// <summary>The image name that the container was started with. The summary has a digest instead once the tag
+    /// points to a newer image.</summary>
     public string Image => Details.Config?.Image is { Length: > 0 } name ? name : Summary.Image;
 
-    /// <summary>Containers that share the network of another are not counted twice.</summary>
+    /// <summary>Whether the container has its own network. A shared network would otherwise be counted twice.</summary>
     public bool HasNetwork => !ContainerTargets.SharesNetwork(Summary);
 
-    /// <summary>Its first process, as the engine's host numbers it; 0 when it does not run.</summary>
+    /// <summary>The host PID of the container's main process, or 0 if it is not running.</summary>
     public int Pid => (int)(Details.State?.Pid ?? 0);
 }
 
-/// <summary>The running containers of an engine: one request a page, and one for each container that started
-/// or was renamed since.</summary>
-/// <param name="open">Connects to the engine; done for each page, so that nothing is kept open between them.</param>
-/// <param name="proc">Where the kernel's process files are.</param>
+/// <summary>Lists an engine's running containers. It makes one request per scrape, plus one for each newly started or
+/// renamed container.</summary>
+/// <param name="open">Connects to the engine. It is called for each scrape, so that no connection stays open in
+/// between.</param>
+/// <param name="proc">The path of the host's <c>/proc</c>.</param>
 internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
 {
     private static readonly Dictionary<string, IReadOnlyList<string>> NoFilter = [];
@@ -38,10 +41,10 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
     private Dictionary<string, EngineContainer> _known = new(StringComparer.Ordinal);
     private byte[] _text = new byte[4096];
 
-    /// <summary>Empty until the engine has answered.</summary>
+    /// <summary>The engine's information. Its fields are empty until the engine has responded.</summary>
     public EngineInfo Info { get; private set; } = new();
 
-    /// <returns>By id.</returns>
+    /// <returns>The running containers by id.</returns>
     /// <exception cref="DockerException">The engine does not answer.</exception>
     public async ValueTask<IReadOnlyDictionary<string, EngineContainer>> ListAsync(CancellationToken cancel)
     {
@@ -60,7 +63,7 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
         return _known = running;
     }
 
-    // A container that was started again has another first process.
+    // A restarted container has a different main process.
     private bool IsRunning(EngineContainer container) =>
         KernelFolder.TryOpen($"{proc}/{container.Pid}", out var process)
         && IsOf(process, container.Summary.ID);

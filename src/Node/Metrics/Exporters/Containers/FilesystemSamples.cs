@@ -5,7 +5,8 @@ using Kinds = Weir.Node.Metrics.Exporters.Containers.ContainerMetricKinds;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>Writes file systems on block devices: the host's belong to the root cgroup.</summary>
+/// <summary>Writes the metrics of file systems on block devices. The host's file systems belong to the root
+/// cgroup.</summary>
 internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolders host)
 {
     private const int SectorBytes = 512;
@@ -37,7 +38,7 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
     /// <summary>A mount point whose sizes were omitted from this page for lack of a permission.</summary>
     public string? DeniedPath { get; private set; }
 
-    /// <summary>Reads what is mounted; once a page.</summary>
+    /// <summary>Reads the mount table. Called once per scrape.</summary>
     public void Refresh(BlockDevices devices)
     {
         _mounts.Clear();
@@ -61,9 +62,9 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
         foreach (var device in devices.DistinctBy(device => device.Name)) Add(labels, device);
     }
 
-    /// <summary>Writes what a container uses of the file system that its files are on. Writes nothing if that file
-    /// system has no block device, as with ZFS.</summary>
-    /// <param name="folder">The folder of all containers.</param>
+    /// <summary>Writes the size of a container's writable layer, for the file system that holds it. Writes nothing if
+    /// that file system has no block device, as with ZFS.</summary>
+    /// <param name="folder">The engine's data folder, which holds all containers.</param>
     public void AddLayer(SampleLabels labels, string folder, long bytes)
     {
         // The deepest mount holds the folder. Of several on the same point, the last one hides the others.

@@ -1,8 +1,8 @@
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>Where the host is seen from here.</summary>
-/// <param name="Root">The host's root: <c>/rootfs</c> where a container has it mounted there, as cAdvisor asks
-/// for.</param>
+/// <summary>The paths at which this process sees the host's file systems.</summary>
+/// <param name="Root">The host's root folder. It is <c>/rootfs</c> if a container has it mounted there, as cAdvisor
+/// requires.</param>
 /// <param name="Cgroups">Where cgroups are mounted.</param>
 internal sealed record HostFolders(string Root, string Cgroups)
 {

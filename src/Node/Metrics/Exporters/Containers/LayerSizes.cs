@@ -3,29 +3,29 @@ using Weir.Node.Docker;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>How much containers have written to their own layers.</summary>
-/// <remarks>The engine walks through all of their files to know it: it is asked beside the pages, and only while these
-/// are read.</remarks>
+/// <summary>Tracks the size of each container's writable layer.</summary>
+/// <remarks>The engine has to walk all of the containers' files for this. The sizes are therefore requested in the
+/// background, and only while scrapes need them.</remarks>
 /// <param name="open">Connects to the engine.</param>
 internal sealed class LayerSizes(Func<DockerEngine> open, TimeProvider time)
 {
-    /// <summary>The shortest time between two questions.</summary>
+    /// <summary>The minimum time between two requests.</summary>
     public static readonly TimeSpan PeriodMin = TimeSpan.FromMinutes(1);
 
-    // An engine that needs a minute is busy with it a tenth of the time at the most.
+    // The pause is ten times the last request's duration, so the engine spends at most a tenth of its time on this.
     private const int PauseFactor = 10;
 
     private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(1);
     private IReadOnlyDictionary<string, long> _bytes = new Dictionary<string, long>();
 
-    /// <returns>Null while it is not known; it will be soon.</returns>
+    /// <returns>The size in bytes, or null if it is not known yet. Each call requests a refresh.</returns>
     public long? Find(string id)
     {
-        _wanted.Writer.TryWrite(true); // full: it is wanted already
+        _wanted.Writer.TryWrite(true); // if full, a refresh is already pending
         return Volatile.Read(ref _bytes).TryGetValue(id, out var bytes) ? bytes : null;
     }
 
-    /// <summary>Works until cancelled.</summary>
+    /// <summary>Refreshes the sizes on demand, until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         while (true)
@@ -41,7 +41,7 @@ internal sealed class LayerSizes(Func<DockerEngine> open, TimeProvider time)
             }
             catch (DockerException)
             {
-                // The page itself says that the engine does not answer; sizes stay what they were.
+                // The scrape reports the unreachable engine. The previous sizes stay in use.
             }
 
             var pause = time.GetElapsedTime(started) * PauseFactor;

@@ -39,13 +39,13 @@ internal sealed class Machine
         BootTime = boot;
     }
 
-    /// <summary>Unix seconds.</summary>
+    /// <summary>The host's boot time in Unix seconds.</summary>
     public long BootTime { get; }
 
-    /// <summary>Bytes, as of the last page.</summary>
+    /// <summary>The host's total memory in bytes, as of the last scrape.</summary>
     public long Memory { get; private set; }
 
-    /// <summary>Bytes, as of the last page.</summary>
+    /// <summary>The host's total swap in bytes, as of the last scrape.</summary>
     public long Swap { get; private set; }
 
     /// <param name="engine">The version of the Docker engine; "" without one.</param>
@@ -63,7 +63,7 @@ internal sealed class Machine
             ("cadvisorRevision", ""));
     }
 
-    /// <summary>What the root cgroup uses; version 2 counts no memory there.</summary>
+    /// <summary>Fills in the root cgroup's limits, and its memory usage, which cgroup v2 does not report.</summary>
     public void Complete(CgroupUsage usage)
     {
         usage.Limits = usage.Limits with { Memory = Memory, MemoryAndSwap = Swap };
@@ -82,7 +82,7 @@ internal sealed class Machine
         var cores = new HashSet<(long, long)>();
         foreach (var range in text.Split((byte)'\n'))
         {
-            // core id		: 1
+            // A line looks like "core id : 1".
             var line = text[range];
             var colon = line.IndexOf((byte)':');
             if (colon < 0) continue;
@@ -92,7 +92,7 @@ internal sealed class Machine
             else if (line.StartsWith("core id"u8)) cores.Add((socket, value));
         }
 
-        // Not every machine tells them apart.
+        // Not every machine lists its cores and sockets.
         page.Add(Cores, logical, _labels);
         page.Add(PhysicalCores, cores.Count > 0 ? cores.Count : logical, _labels);
         page.Add(Sockets, Math.Max(sockets.Count, 1), _labels);

@@ -5,11 +5,12 @@ using Kinds = Weir.Node.Metrics.Exporters.Containers.ContainerMetricKinds;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>Writes what is read of a container's processes and not of its cgroup: network, files, limits.</summary>
-/// <param name="proc">Where the kernel's process files are.</param>
+/// <summary>Writes the container metrics that come from its processes rather than its cgroup: network, open files and
+/// limits.</summary>
+/// <param name="proc">The path of the host's <c>/proc</c>.</param>
 internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
 {
-    // The order is that of the kernel's numbers, from 1.
+    // In the order of the kernel's state numbers, starting at 1.
     private static readonly string[] ConnectionStates =
     [
         "established", "synsent", "synrecv", "finwait1", "finwait2", "timewait", "close", "closewait", "lastack",
@@ -24,8 +25,8 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
     /// <summary>Set when open files or sockets were omitted for lack of a permission.</summary>
     public bool IsDenied { get; set; }
 
-    /// <summary>Writes what the network of a process has seen.</summary>
-    /// <param name="id">Of the container's first process.</param>
+    /// <summary>Writes the statistics of a process's network namespace.</summary>
+    /// <param name="id">The PID of the container's main process.</param>
     public void AddNetwork(SampleLabels labels, int id)
     {
         if (!KernelFolder.TryOpen($"{proc}/{id}", out var process)) return;
@@ -45,7 +46,7 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
         }
     }
 
-    /// <summary>Writes how many processes there are, and what they have open.</summary>
+    /// <summary>Writes the numbers of processes, open files and sockets, and the limit for open files.</summary>
     public void AddProcesses(SampleLabels labels, IReadOnlyList<int> processes)
     {
         var (files, sockets, hasFiles, hasSockets) = (0, 0, true, true);
@@ -82,7 +83,7 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
         }
     }
 
-    //   eth0: 1500 10 0 0 0 0 0 0 900 8 0 0 0 0 0 0, below two lines of headings.
+    // Parses lines such as "eth0: 1500 10 0 0 0 0 0 0 900 8 0 0 0 0 0 0", after two header lines.
     private void AddInterfaces(SampleLabels labels, ReadOnlySpan<byte> text)
     {
         foreach (var range in text.Split((byte)'\n'))
@@ -91,7 +92,7 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
             var colon = line.IndexOf((byte)':');
             if (colon < 0) continue;
             var name = line[..colon].Trim((byte)' ');
-            // As cAdvisor: the host's ends of containers' networks would count their traffic again.
+            // As in cAdvisor, skip loopback and the host side of container networks, which would double the traffic.
             if (name.StartsWith("lo"u8) || name.StartsWith("veth"u8) || name.StartsWith("docker"u8)) continue;
             var device = ("interface", _names.Get(name));
             var fields = new KernelFields(line[(colon + 1)..]);
@@ -107,7 +108,7 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
         }
     }
 
-    //   0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 …, below a line of headings; the fourth field is the state.
+    // Parses lines such as "0: 0100007F:1F90 00000000:0000 0A …", after a header. The fourth field is the state.
     private void AddConnections(SampleLabels labels, Family family, KernelFolder process, ReadOnlySpan<byte> file)
     {
         if (!process.TryRead(file, ref _text, out var text)) return;
@@ -125,7 +126,7 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
             page.Add(family, counts[i], labels.With(("tcp_state", ConnectionStates[i])));
     }
 
-    // As above; the fifth field is both queues in hexadecimal, the last one what was dropped.
+    // The format is as for TCP. The fifth field has both queue sizes in hexadecimal, and the last has the drops.
     private void AddDatagrams(SampleLabels labels, Family family, KernelFolder process, ReadOnlySpan<byte> file)
     {
         if (!process.TryRead(file, ref _text, out var text)) return;

@@ -8,8 +8,8 @@ internal sealed class SampleLabels
     private readonly (string Name, string Value)[] _labels;
     private readonly int _shared;
 
-    /// <param name="labels">Names may be any text, as those of a container's labels; the first of equal ones
-    /// counts.</param>
+    /// <param name="labels">The shared labels. Invalid characters in names become underscores, and the first of equal
+    /// names wins.</param>
     public SampleLabels(IEnumerable<(string Name, string Value)> labels)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
@@ -19,7 +19,7 @@ internal sealed class SampleLabels
         _labels = [.. shared, .. new (string, string)[MoreMax]];
     }
 
-    /// <summary>The shared labels and those of one sample, until the next call.</summary>
+    /// <summary>Returns the shared labels plus those of one sample. The result is valid until the next call.</summary>
     public ReadOnlySpan<(string Name, string Value)> With(params ReadOnlySpan<(string Name, string Value)> more)
     {
         more.CopyTo(_labels.AsSpan(_shared));

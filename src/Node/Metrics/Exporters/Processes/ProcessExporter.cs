@@ -55,7 +55,7 @@ internal sealed class ProcessExporter(ProcessTracker tracker, ProcessExporterOpt
     /// <inheritdoc/>
     public ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
     {
-        _families.Clear(); // a scrape that failed has left its samples
+        _families.Clear(); // a failed scrape may have left samples
         tracker.Scan();
         scanned?.Invoke();
         foreach (var group in tracker.Groups)

@@ -3,7 +3,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary><c>prometheus.exporter.process</c>: what groups of processes use.</summary>
+/// <summary><c>prometheus.exporter.process</c>: exports the resource usage of groups of processes.</summary>
 internal sealed class ProcessExporterComponent(IComponentHost host, ExporterPages pages)
     : ExporterComponent<ProcessExporterOptions>(host, pages, "integrations/process")
 {
@@ -15,7 +15,7 @@ internal sealed class ProcessExporterComponent(IComponentHost host, ExporterPage
     protected override IMetricsExporter Create(ProcessExporterOptions options)
     {
         var tracker = new ProcessTracker(options, Time);
-        // What processes have used until now is not counted; what they use from now on is.
+        // The first scan sets the baseline, so that only usage from now on is counted.
         tracker.Scan();
         lock (_reporting) (_tracker, _faults) = (tracker, FindFaults(options, tracker));
         return new ProcessExporter(tracker, options, () =>

@@ -1,9 +1,9 @@
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary>The processes of one name: what they use now, and all that was ever used in it.</summary>
+/// <summary>A named group of processes, with their current and cumulative resource usage.</summary>
 internal sealed class ProcessGroup(string name)
 {
-    /// <summary>What a process or a thread can be doing, in the order of <see cref="States"/>.</summary>
+    /// <summary>The names of the process and thread states, in the order of <see cref="States"/>.</summary>
     public static readonly string[] StateNames = ["Running", "Sleeping", "Waiting", "Zombie", "Other"];
 
     private readonly Dictionary<string, ThreadGroup> _threads = new(StringComparer.Ordinal);
@@ -13,18 +13,18 @@ internal sealed class ProcessGroup(string name)
 
     public string Name => name;
 
-    /// <summary>A matcher selects its processes in particular, not as part of all processes.</summary>
+    /// <summary>Whether a specific matcher selects the group's processes, rather than a catch-all.</summary>
     public bool IsNamed { get; set; }
 
-    /// <summary>Also what ended processes have used: it never falls.</summary>
+    /// <summary>The cumulative usage. It includes processes that have exited, so it never decreases.</summary>
     public ResourceCounts Total;
 
     public int ProcessCount { get; private set; }
 
-    /// <summary>Processes with values that Weir may not read.</summary>
+    /// <summary>The number of processes with values that Weir is not permitted to read.</summary>
     public int DeniedCount { get; private set; }
 
-    /// <summary>Values that Weir may read of none of the processes: their sum is unknown, not 0.</summary>
+    /// <summary>The values that are denied for all of the group's processes. Their sum is unknown, not 0.</summary>
     public PrivateValues Unknown => _denied & ~_read;
 
     public long ThreadCount { get; private set; }
@@ -41,10 +41,10 @@ internal sealed class ProcessGroup(string name)
 
     public long OpenFiles { get; private set; }
 
-    /// <summary>Open files to their limit, of the process that is closest to it.</summary>
+    /// <summary>The highest ratio of open files to their limit among the group's processes.</summary>
     public double WorstFilesRatio { get; private set; }
 
-    /// <summary>Since boot, of the oldest process; 0 without one.</summary>
+    /// <summary>The start time of the oldest process, in ticks since boot. 0 if the group is empty.</summary>
     public long OldestStartTicks { get; private set; }
 
     /// <summary>How many processes and threads are in each state.</summary>
@@ -53,10 +53,10 @@ internal sealed class ProcessGroup(string name)
     /// <summary>How many processes and threads wait in each function of the kernel.</summary>
     public IReadOnlyDictionary<string, int> Waits => _waits;
 
-    /// <summary>By their name; only processes with several threads have any.</summary>
+    /// <summary>The threads by name. Only multithreaded processes contribute.</summary>
     public IReadOnlyDictionary<string, ThreadGroup> Threads => _threads;
 
-    /// <summary>Forgets what is now, keeps what is added up.</summary>
+    /// <summary>Resets the gauges for a new scan, and keeps the counters.</summary>
     public void Begin()
     {
         (ProcessCount, ThreadCount, OldestStartTicks) = (0, 0, 0);
@@ -90,7 +90,7 @@ internal sealed class ProcessGroup(string name)
         if (process.Threads is null) return;
         foreach (var thread in process.Threads.Values)
         {
-            // So the original counts: the process, and each of its threads if there are several.
+            // As in process-exporter, a multithreaded process counts once for itself, and once for each thread.
             AddTask(thread);
             if (!_threads.TryGetValue(thread.Name, out var threads))
                 _threads[thread.Name] = threads = new ThreadGroup();
@@ -99,7 +99,7 @@ internal sealed class ProcessGroup(string name)
         }
     }
 
-    /// <summary>Drops names that no thread has any more: they may be without end.</summary>
+    /// <summary>Removes thread names that are no longer in use, because their number is unbounded.</summary>
     public void End()
     {
         foreach (var (threadName, threads) in _threads)

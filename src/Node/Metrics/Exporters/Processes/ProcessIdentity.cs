@@ -4,17 +4,17 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary>What matchers and templates may know of a process.</summary>
-/// <param name="id">Its number.</param>
-/// <param name="comm">The kernel's name for it.</param>
-/// <param name="arguments">As <c>/proc/PID/cmdline</c> has them, each ended by a zero; empty for a thread of the
-/// kernel.</param>
-/// <param name="cgroups">As <c>/proc/PID/cgroup</c> has them.</param>
+/// <summary>The properties of a process that matchers and name templates can use.</summary>
+/// <param name="id">The PID.</param>
+/// <param name="comm">The kernel's name for the process.</param>
+/// <param name="arguments">The content of <c>/proc/PID/cmdline</c>: zero-terminated arguments. Empty for a kernel
+/// thread.</param>
+/// <param name="cgroups">The content of <c>/proc/PID/cgroup</c>.</param>
 internal sealed class ProcessIdentity(
     int id, string comm, ReadOnlySpan<byte> arguments, string userName, DateTimeOffset startTime, string cgroups)
     : ITemplateData
 {
-    // As Go prints a time; it is in UTC.
+    // Go's default time format, in UTC.
     private const string TimeFormat = "yyyy-MM-dd HH:mm:ss.FF' +0000 UTC'";
 
     private static readonly string[] Names =
@@ -40,7 +40,7 @@ internal sealed class ProcessIdentity(
         }
     }
 
-    /// <summary>What the named groups of the matcher's patterns took.</summary>
+    /// <summary>The text that the named groups of the matcher's patterns captured.</summary>
     public SortedDictionary<string, object?> Matches { get; } = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
@@ -55,7 +55,7 @@ internal sealed class ProcessIdentity(
             "PID" => (long)id,
             "StartTime" => startTime.ToString(TimeFormat, CultureInfo.InvariantCulture),
             "Matches" => Matches,
-            // 4:memory:/docker/…
+            // A line looks like "4:memory:/docker/…".
             "Cgroups" => cgroups.Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Select(object? (line) => line.Split(':', 3)[^1]).ToList(),
             _ => null,

@@ -6,14 +6,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary>A <c>matcher</c> block at work.</summary>
+/// <summary>A compiled <c>matcher</c> block.</summary>
 internal sealed class ProcessMatcher
 {
     private readonly ProcessMatcherOptions _options;
     private readonly GoTemplate _name;
     private readonly List<GoRegex> _patterns = [];
 
-    /// <exception cref="ComponentException">Its template or a pattern is none.</exception>
+    /// <exception cref="ComponentException">The name template or a pattern is invalid.</exception>
     public ProcessMatcher(ProcessMatcherOptions options)
     {
         _options = options;
@@ -28,11 +28,11 @@ internal sealed class ProcessMatcher
         }
     }
 
-    /// <summary>It takes every process, as <c>cmdline = [".+"]</c> does.</summary>
+    /// <summary>Whether the matcher selects every process, as <c>cmdline = [".+"]</c> does.</summary>
     public bool IsWildcard => _options is { Comm: null, Exe: null }
         && (_options.CommandLine ?? []).All(pattern => pattern.Trim('^', '$', '(', ')') is "" or "." or ".+" or ".*");
 
-    /// <param name="process">Its <see cref="ProcessIdentity.Matches"/> are filled.</param>
+    /// <param name="process">The process to match. This method fills its <see cref="ProcessIdentity.Matches"/>.</param>
     /// <param name="group">The name that the process' group gets.</param>
     public bool TryName(ProcessIdentity process, TemplateSurroundings surroundings, out string group)
     {

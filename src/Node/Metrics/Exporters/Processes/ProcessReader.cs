@@ -5,16 +5,16 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary>Reads what processes use from their folders in <c>/proc</c>; one buffer serves all files.</summary>
+/// <summary>Reads the resource usage of processes from <c>/proc</c>, reusing one buffer for all files.</summary>
 internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
 {
     private const int Kilobyte = 1024;
 
-    /// <summary>For its share of memory the kernel walks through all pages of a process: half of what the exporters of
-    /// a busy host cost. It is asked when so small a part of them has changed since it was asked last.</summary>
+    /// <summary>A process's PSS is read again once 1/20 of its resident memory has changed. The kernel walks all its
+    /// pages for that, which is half the cost of a busy host's exporters.</summary>
     private const int SharesPart = 20;
 
-    /// <summary>And in one of so many scans: what others share with it changes, too.</summary>
+    /// <summary>PSS is also read once in this many scans, because sharing by other processes changes it too.</summary>
     private const int SharesEach = 20;
 
     private readonly byte[] _entries = new byte[32 * 1024];
@@ -22,11 +22,12 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
     private readonly NameTable _names = new();
     private byte[] _text = new byte[16 * 1024];
 
-    /// <summary>Processes of which a part could not be read, as the I/O of other users'.</summary>
+    /// <summary>How often a process could be read only in part, for example because its I/O counters belong to another
+    /// user.</summary>
     public long PartialErrors { get; private set; }
 
-    /// <param name="isThere">False when the file is gone: the process has ended.</param>
-    /// <returns>False when it says nothing that can be used.</returns>
+    /// <param name="isThere">False if the file is gone, which means that the process has exited.</param>
+    /// <returns>False if the file is missing or cannot be parsed.</returns>
     public bool TryReadStat(KernelFolder process, out ProcessStat stat, out bool isThere)
     {
         stat = default;
@@ -34,17 +35,17 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         return isThere && ProcessStat.TryParse(line, _names, out stat);
     }
 
-    /// <returns>How long ago the host was booted, in the ticks of a process' start; 0 where it is not said.</returns>
+    /// <returns>The host's uptime in clock ticks, or 0 if it cannot be read.</returns>
     public long ReadUptime(KernelFolder proc)
     {
-        // 2532.71 4000.02
+        // The file looks like "2532.71 4000.02".
         var isSaid = proc.TryRead("uptime"u8, ref _text, out var text)
             & Utf8Parser.TryParse(text, out double seconds, out _);
         return isSaid ? (long)(seconds * ResourceCounts.TicksPerSecond) : 0;
     }
 
-    /// <summary>Reads what tells processes apart.</summary>
-    /// <param name="bootTime">Unix seconds.</param>
+    /// <summary>Reads the properties that matchers use.</summary>
+    /// <param name="bootTime">The host's boot time in Unix seconds.</param>
     public ProcessIdentity ReadIdentity(
         KernelFolder process, int id, in ProcessStat stat, UserNames users, long bootTime)
     {
@@ -53,7 +54,7 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         var user = 0L;
         if (process.TryRead("status"u8, ref _text, out var status) && status.IndexOf("\nUid:"u8) is >= 0 and var at)
         {
-            // Real, effective, saved, of the file system.
+            // The UIDs are real, effective, saved and file system. Use the effective one.
             var fields = new KernelFields(status[(at + 5)..]);
             fields.Skip(1);
             user = fields.NextNumber();
@@ -67,17 +68,17 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
             id, stat.Name, arguments, users.Find(user) ?? user.ToString(CultureInfo.InvariantCulture), start, cgroups);
     }
 
-    /// <summary>Reads what a process uses.</summary>
-    /// <param name="scan">The number of this scan; its threads that are not seen in it have ended.</param>
-    /// <param name="isBaseline">What a process used before it was seen first does not count.</param>
-    /// <returns>False when it has ended meanwhile.</returns>
+    /// <summary>Updates a process's resource usage.</summary>
+    /// <param name="scan">The number of this scan. Threads that are not seen in it have exited.</param>
+    /// <param name="isBaseline">Whether to ignore the usage of a new process from before it was first seen.</param>
+    /// <returns>False if the process has exited meanwhile.</returns>
     public bool TryReadUsage(
         KernelFolder folder, in ProcessStat stat, TrackedProcess process, int scan, bool isBaseline)
     {
         var isNew = process.SeenIn == 0;
         var switches = default(ResourceCounts);
         if (stat.ThreadCount < 2) process.Threads = null;
-        // Most processes of a host only wait: nothing that they use changes.
+        // Most processes are idle. Their usage has not changed, so their other files need not be read.
         var isAtRest = stat.ThreadCount < 2
             ? !HasRun(folder, process)
             : !ReadThreads(folder, process, scan, isNew && isBaseline, out switches);
@@ -85,7 +86,7 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         else if (!TryReadChanges(folder, stat, process, isNew && isBaseline)) return false;
         if (process.Threads is not null)
         {
-            // The kernel counts the switches of each thread alone: those of the process are their sum.
+            // The kernel counts context switches per thread, so use the sum over all threads.
             process.Growth.VoluntarySwitches = switches.VoluntarySwitches;
             process.Growth.InvoluntarySwitches = switches.InvoluntarySwitches;
         }
@@ -114,10 +115,11 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         return true;
     }
 
-    /// <summary>Whether a task has run since it was asked last. Where the kernel does not count that, it has.</summary>
+    /// <summary>Whether a task has run since the last check. Always true if the kernel has no scheduler
+    /// statistics.</summary>
     private bool HasRun(KernelFolder folder, TrackedTask task)
     {
-        // 1065125 111438 1: nanoseconds on a CPU and waiting for one, and how often it got one.
+        // The fields are nanoseconds on a CPU, nanoseconds waiting for one, and the number of time slices.
         if (!folder.TryRead("schedstat"u8, ref _text, out var text)) return true;
         var fields = new KernelFields(text);
         var nanoseconds = fields.NextNumber();
@@ -137,7 +139,7 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         KernelFields.TryFind(status, "nonvoluntary_ctxt_switches:"u8, out now.InvoluntarySwitches);
         task.Name = stat.Name;
         task.State = stat.State;
-        // What cannot be read has not grown.
+        // If the I/O counters cannot be read, they keep their previous values.
         (now.ReadBytes, now.WrittenBytes) = (task.Counts.ReadBytes, task.Counts.WrittenBytes);
         var isWhole = true;
         if (withIo)
@@ -181,8 +183,8 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         return true;
     }
 
-    /// <param name="switches">By how much those of all threads grew.</param>
-    /// <returns>Whether one of them has run, began or ended since the last scan.</returns>
+    /// <param name="switches">The increase in context switches over all threads.</param>
+    /// <returns>Whether any thread has run, started or exited since the last scan.</returns>
     private bool ReadThreads(
         KernelFolder folder, TrackedProcess process, int scan, bool isBaseline, out ResourceCounts switches)
     {
@@ -191,7 +193,7 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         var hasRun = false;
         using (tasks)
         {
-            // With one thread the process was that thread.
+            // If the process had only one thread so far, its counts are the baseline of its main thread.
             ResourceCounts? main = process.Threads is null && process.SeenIn > 0 ? process.Counts : null;
             process.Threads ??= [];
             foreach (var name in tasks.ReadNames(_threads))
@@ -217,7 +219,7 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         return hasRun;
     }
 
-    /// <returns>Whether it has run since the last scan.</returns>
+    /// <returns>Whether the thread has run since the last scan.</returns>
     private bool ReadThread(
         KernelFolder folder, TrackedProcess process, int id, int scan, ResourceCounts? main, bool isBaseline)
     {

@@ -7,7 +7,7 @@ internal readonly record struct ProcessStat
 {
     public string Name { get; private init; }
 
-    /// <summary>R, S, D, Z and others.</summary>
+    /// <summary>The state letter, such as R, S, D or Z.</summary>
     public byte State { get; private init; }
 
     public int Parent { get; private init; }
@@ -23,12 +23,12 @@ internal readonly record struct ProcessStat
 
     public long ResidentBytes { get; private init; }
 
-    /// <param name="names">Gives the name's string.</param>
-    /// <returns>False when it is no such line.</returns>
+    /// <param name="names">Interns the process name.</param>
+    /// <returns>False if the line is malformed.</returns>
     public static bool TryParse(ReadOnlySpan<byte> line, NameTable names, out ProcessStat stat)
     {
         stat = default;
-        // A name may hold spaces and brackets: it ends at the last one.
+        // A name may contain spaces and parentheses, so it ends at the last closing parenthesis.
         var (open, close) = (line.IndexOf((byte)'('), line.LastIndexOf((byte)')'));
         if (open < 0 || close < open) return false;
         var fields = new KernelFields(line[(close + 1)..]);

@@ -5,7 +5,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary>Follows the processes of the host from scan to scan, and adds up what their groups use.</summary>
+/// <summary>Tracks the host's processes across scans, and sums the resource usage of their groups.</summary>
 internal sealed class ProcessTracker
 {
     private readonly ProcessExporterOptions _options;
@@ -18,11 +18,11 @@ internal sealed class ProcessTracker
     private readonly SortedDictionary<string, ProcessGroup> _groups = new(StringComparer.Ordinal);
     private int _scan;
 
-    // When the last scan was, since boot. What started before it and is new was missed, or is older than this tracker:
-    // what it has used until now does not count.
+    // The time of the last scan, in ticks since boot. A new process that started before it was missed, or predates this
+    // tracker, so its earlier usage is not counted.
     private long _lastScanTicks = long.MaxValue;
 
-    /// <exception cref="ComponentException">A matcher is none.</exception>
+    /// <exception cref="ComponentException">A matcher is invalid.</exception>
     public ProcessTracker(ProcessExporterOptions options, TimeProvider time)
     {
         _options = options;
@@ -31,16 +31,17 @@ internal sealed class ProcessTracker
         _reader = new ProcessReader(options.GatherSmaps, options.TrackThreads);
     }
 
-    /// <summary>Unix seconds; 0 before the first scan.</summary>
+    /// <summary>The host's boot time in Unix seconds, or 0 before the first scan.</summary>
     public long BootTime { get; private set; }
 
-    /// <summary>By name, in its order.</summary>
+    /// <summary>The groups, sorted by name.</summary>
     public IReadOnlyCollection<ProcessGroup> Groups => _groups.Values;
 
     /// <summary>Scans that could not list the processes.</summary>
     public long ScanErrors { get; private set; }
 
-    /// <summary>Processes whose file made no sense. One that ends while it is read is no error.</summary>
+    /// <summary>How often a process's <c>stat</c> file could not be parsed. A process that exits while it is read is
+    /// not an error.</summary>
     public long ReadErrors { get; private set; }
 
     /// <summary>Processes that could not be read completely.</summary>
@@ -148,7 +149,7 @@ internal sealed class ProcessTracker
     /// <returns>The group of the closest ancestor that has one; null when none has.</returns>
     private ProcessGroup? GroupOfAncestor(TrackedProcess process)
     {
-        // A parent's number may have been given again while all were read: no more steps than processes.
+        // PID reuse during the scan could create a cycle, so limit the steps to the number of processes.
         for (var steps = _processes.Count; steps > 0; steps--)
         {
             if (!_processes.TryGetValue(process.Parent, out var parent) || parent.IsIgnored) return null;

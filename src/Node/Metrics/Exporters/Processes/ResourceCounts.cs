@@ -1,6 +1,6 @@
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary>What a process, a thread or a group has used.</summary>
+/// <summary>The usage counters of a process, thread or group.</summary>
 internal record struct ResourceCounts
 {
     /// <summary>CPU time in ticks of 1/<see cref="TicksPerSecond"/> s.</summary>
@@ -16,13 +16,13 @@ internal record struct ResourceCounts
 
     public long MinorFaults;
 
-    /// <summary>How often it gave the CPU away.</summary>
+    /// <summary>Context switches in which the task gave up the CPU.</summary>
     public long VoluntarySwitches;
 
-    /// <summary>How often the CPU was taken from it.</summary>
+    /// <summary>Context switches in which the task was preempted.</summary>
     public long InvoluntarySwitches;
 
-    /// <summary>USER_HZ, the same on every machine that the framework runs on.</summary>
+    /// <summary>USER_HZ, which is the same on every Linux that .NET supports.</summary>
     public const int TicksPerSecond = 100;
 
     public void Add(in ResourceCounts more)
@@ -37,7 +37,8 @@ internal record struct ResourceCounts
         InvoluntarySwitches += more.InvoluntarySwitches;
     }
 
-    /// <summary>What was used since; never below zero, because a counter must not fall.</summary>
+    /// <summary>Returns the increase since <paramref name="before"/>. It is never negative, because counters must not
+    /// decrease.</summary>
     public readonly ResourceCounts Since(in ResourceCounts before) => new()
     {
         UserTicks = Math.Max(UserTicks - before.UserTicks, 0),

@@ -12,37 +12,39 @@ internal enum PrivateValues : byte
     Shares = 4,
 }
 
-/// <summary>A process or a thread, as it was when it was read last.</summary>
-/// <param name="id">Its number, which is given again some time after it ended.</param>
-/// <param name="startTicks">Since boot; with the number it is unique.</param>
+/// <summary>The state of a process or thread as of its last scan.</summary>
+/// <param name="id">The PID or thread id, which the kernel may reuse after the task exits.</param>
+/// <param name="startTicks">The start time in ticks since boot. Together with the id, it is unique.</param>
 internal class TrackedTask(int id, long startTicks)
 {
     public int Id => id;
 
     public long StartTicks => startTicks;
 
-    /// <summary>The scan that saw it last.</summary>
+    /// <summary>The number of the last scan that saw the task.</summary>
     public int SeenIn { get; set; }
 
-    /// <summary>The kernel's name for it.</summary>
+    /// <summary>The kernel's name for the task.</summary>
     public string Name { get; set; } = "";
 
-    /// <summary>R, S, D, Z and others.</summary>
+    /// <summary>The state letter, such as R, S, D or Z.</summary>
     public byte State { get; set; }
 
-    /// <summary>The function of the kernel that it waits in; "" when it runs, or where that is a secret.</summary>
+    /// <summary>The kernel function in which the task waits. It is "" if the task is running, or the kernel hides
+    /// it.</summary>
     public string Wait { get; set; } = "";
 
-    /// <summary>Nanoseconds on a CPU, and how often it got one: while they stay, nothing else changes.</summary>
+    /// <summary>Nanoseconds on a CPU, and the number of time slices. While both are unchanged, the task has not
+    /// run.</summary>
     public (long Nanoseconds, long Times) Runs { get; set; }
 
     /// <summary>The values that Weir was not permitted to read at the last attempt.</summary>
     public PrivateValues Denied { get; private set; }
 
-    /// <summary>Since it started.</summary>
+    /// <summary>The cumulative usage since the task started.</summary>
     public ResourceCounts Counts;
 
-    /// <summary>Since the scan before.</summary>
+    /// <summary>The increase in usage since the previous scan.</summary>
     public ResourceCounts Growth;
 
     /// <summary>Records the outcome of the read that has just been made.</summary>
@@ -55,18 +57,18 @@ internal class TrackedTask(int id, long startTicks)
     }
 }
 
-/// <summary>A process that belongs to a group, or may still.</summary>
+/// <summary>A process that the tracker has seen, with its group and resource usage.</summary>
 internal sealed class TrackedProcess(int id, long startTicks) : TrackedTask(id, startTicks)
 {
-    /// <summary>Null: none, or not yet known.</summary>
+    /// <summary>The process's group, or null if it has none yet.</summary>
     public ProcessGroup? Group { get; set; }
 
-    /// <summary>No matcher takes it, nor an ancestor of it: only its being there is looked at.</summary>
+    /// <summary>Whether no matcher selects the process or an ancestor. Only its existence is then tracked.</summary>
     public bool IsIgnored { get; set; }
 
     public int Parent { get; set; }
 
-    /// <summary>By number; null while there is only one.</summary>
+    /// <summary>The threads by id, or null while the process has only one.</summary>
     public Dictionary<int, TrackedTask>? Threads { get; set; }
 
     public long ThreadCount { get; set; }
@@ -77,23 +79,24 @@ internal sealed class TrackedProcess(int id, long startTicks) : TrackedTask(id, 
 
     public long SwappedBytes { get; set; }
 
-    /// <summary>Memory that came, went or was read again since <see cref="ProportionalBytes"/> was asked.</summary>
+    /// <summary>Bytes of memory that were added, freed or faulted in since <see cref="ProportionalBytes"/> was last
+    /// read.</summary>
     public long MovedBytes { get; set; }
 
-    /// <summary>All of its files could be read.</summary>
+    /// <summary>Whether all of the process's files in <c>/proc</c> could be read.</summary>
     public bool IsWhole { get; set; }
 
-    /// <summary>Its share of memory could be read, or is not asked.</summary>
+    /// <summary>False if the last attempt to read the process's PSS failed.</summary>
     public bool HasShares { get; set; } = true;
 
-    /// <summary>Memory that is shared counts by its share.</summary>
+    /// <summary>The proportional set size (PSS), in which shared pages count fractionally.</summary>
     public long ProportionalBytes { get; set; }
 
     public long ProportionalSwapBytes { get; set; }
 
-    /// <summary>-1: may not be read.</summary>
+    /// <summary>The number of open file descriptors, or -1 if they cannot be read.</summary>
     public int OpenFiles { get; set; }
 
-    /// <summary>The soft limit; 0 for none.</summary>
+    /// <summary>The soft limit for open files, or 0 if there is none.</summary>
     public long OpenFilesMax { get; set; }
 }

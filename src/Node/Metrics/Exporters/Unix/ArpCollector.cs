@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How many neighbours each device knows, from <c>/proc/net/arp</c>.</summary>
+/// <summary>Counts the ARP entries of each device, from <c>/proc/net/arp</c>.</summary>
 internal sealed class ArpCollector(HostPaths host, ArpOptions options) : ICollector
 {
     private static readonly Family Entries = Family.Gauge("node_arp_entries", "ARP entries by device");
@@ -14,7 +14,7 @@ internal sealed class ArpCollector(HostPaths host, ArpOptions options) : ICollec
     {
         if (!files.TryReadLines($"{host.Net}/arp", out var lines)) return false;
         _counts.Clear();
-        lines.TryTakeLine(out _); // names of the columns
+        lines.TryTakeLine(out _); // skips the header line
         while (lines.TryTakeLine(out var line))
         {
             line.Skip(5);

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Disks that cache slower ones, from <c>/sys/fs/bcache</c>.</summary>
+/// <summary>Collects bcache statistics from <c>/sys/fs/bcache</c>.</summary>
 internal sealed class BcacheCollector(HostPaths host, BcacheOptions options) : ICollector
 {
     private const double Nanosecond = 1e-9;
@@ -84,7 +84,7 @@ internal sealed class BcacheCollector(HostPaths host, BcacheOptions options) : I
     {
         foreach (var set in HostFiles.List($"{host.Sys}/fs/bcache"))
         {
-            // Sets are named by their UUID; beside them stand files to register devices.
+            // Cache sets are named by their UUID. The other entries are control files.
             if (!set.Contains('-', StringComparison.Ordinal)) continue;
             var folder = $"{host.Sys}/fs/bcache/{set}";
             AddAll(OfSet, folder, files, page, ("uuid", set));
@@ -135,7 +135,8 @@ internal sealed class BcacheCollector(HostPaths host, BcacheOptions options) : I
         }
     }
 
-    /// <summary>Reads <c>1.1M</c>. The digits behind the point count 1024ths by tens: .10 is more than .9.</summary>
+    /// <summary>Parses a size such as <c>1.1M</c>. The digits after the point count units of 100/1024, so .10 is more
+    /// than .9.</summary>
     private static double Parse(ReadOnlySpan<byte> text)
     {
         var unit = text.IsEmpty ? -1 : "kMGTPEZY"u8.IndexOf(text[^1]);

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How many devices a bond joins, and how many of them work.</summary>
+/// <summary>Counts the configured and active slaves of each bonding interface.</summary>
 internal sealed class BondingCollector(HostPaths host) : ICollector
 {
     private static readonly Family Slaves = Family.Gauge(

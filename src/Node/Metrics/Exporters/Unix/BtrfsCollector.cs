@@ -56,7 +56,7 @@ internal sealed class BtrfsCollector(HostPaths host) : ICollector
     {
         foreach (var name in HostFiles.List($"{host.Sys}/fs/btrfs"))
         {
-            // File systems are named by their UUID; beside them stands the folder features.
+            // File systems are named by their UUID. The other entry is the "features" folder.
             if (!name.Contains('-', StringComparison.Ordinal)) continue;
             var folder = $"{host.Sys}/fs/btrfs/{name}";
             if (!files.TryReadText($"{folder}/metadata_uuid", out var uuid)) uuid = name;
@@ -80,7 +80,7 @@ internal sealed class BtrfsCollector(HostPaths host) : ICollector
 
     private static void AddCommits(string folder, string uuid, HostFiles files, FamilyPage page)
     {
-        // Since Linux 6.0.
+        // This file exists since Linux 6.0.
         if (!files.TryReadLines($"{folder}/commit_stats", out var lines)) return;
         while (lines.TryTakeLine(out var line))
         {
@@ -103,7 +103,7 @@ internal sealed class BtrfsCollector(HostPaths host) : ICollector
         }
     }
 
-    /// <summary>Bytes on devices for each byte of data.</summary>
+    /// <summary>Returns the bytes used on devices for each byte of data.</summary>
     private static double RatioOf(string layout, double devices) => layout switch
     {
         "single" or "raid0" => 1,

@@ -14,7 +14,7 @@ internal sealed class BuddyinfoCollector(HostPaths host) : ICollector
         if (!files.TryReadLines($"{host.Proc}/buddyinfo", out var lines)) return false;
         while (lines.TryTakeLine(out var line))
         {
-            // Node 0, zone DMA 1 0 2
+            // A line looks like "Node 0, zone DMA 1 0 2".
             line.Skip(1);
             var node = files.ToText(line.Take().TrimEnd((byte)','));
             line.Skip(1);

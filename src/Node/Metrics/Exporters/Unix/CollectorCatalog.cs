@@ -54,7 +54,7 @@ internal static class CollectorCatalog
         ["zfs"] = parts => new ZfsCollector(parts.Host),
     };
 
-    // These run only where they are asked for.
+    // These collectors run only if they are enabled explicitly.
     private static readonly Dictionary<string, Func<Parts, ICollector>> Others = new(StringComparer.Ordinal)
     {
         ["buddyinfo"] = parts => new BuddyinfoCollector(parts.Host),
@@ -76,8 +76,8 @@ internal static class CollectorCatalog
         ["zoneinfo"] = parts => new ZoneinfoCollector(parts.Host),
     };
 
-    /// <summary>Makes an exporter of the collectors that the options ask for; those that are not built are left
-    /// out.</summary>
+    /// <summary>Creates an exporter with the selected collectors. Those that Weir does not implement are
+    /// skipped.</summary>
     public static UnixExporter Open(UnixOptions options, TimeProvider time)
     {
         var parts = new Parts(HostPaths.Of(options), options, time);
@@ -87,10 +87,10 @@ internal static class CollectorCatalog
         return new UnixExporter(collectors, options.IncludeExporterMetrics, time);
     }
 
-    /// <summary>Whether there is such a collector.</summary>
+    /// <summary>Whether Weir implements a collector.</summary>
     public static bool IsBuilt(string name) => Defaults.ContainsKey(name) || Others.ContainsKey(name);
 
-    /// <summary>Whether the configuration asks for a collector itself, instead of getting it by default.</summary>
+    /// <summary>Whether the configuration enables a collector explicitly, rather than by default.</summary>
     public static bool IsNamed(string name, UnixOptions options) => options.SetCollectors.Contains(name)
         || options.EnableCollectors.Contains(name) || (name == "textfile" && options.Textfile.Directory.Length > 0);
 
@@ -99,12 +99,12 @@ internal static class CollectorCatalog
     {
         IEnumerable<string> names = options.SetCollectors.Count > 0 ? options.SetCollectors : Defaults.Keys;
         var wanted = new SortedSet<string>(names, StringComparer.Ordinal);
-        // As in Alloy, what is enabled by name runs, whatever else is said.
+        // As in Alloy, enable_collectors overrides disable_collectors.
         wanted.ExceptWith(options.DisableCollectors);
         wanted.UnionWith(options.EnableCollectors);
         return wanted;
     }
 
-    /// <summary>What a collector is made of.</summary>
+    /// <summary>The inputs from which a collector is created.</summary>
     private sealed record Parts(HostPaths Host, UnixOptions Options, TimeProvider Time);
 }

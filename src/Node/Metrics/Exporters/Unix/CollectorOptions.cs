@@ -26,7 +26,8 @@ public sealed record ArpOptions : IValidated
 /// <summary><c>bcache</c> sets up the collector of block caches.</summary>
 public sealed record BcacheOptions
 {
-    /// <summary>Adds the ages of the buckets. The kernel has to count them each time.</summary>
+    /// <summary>Adds the percentages of unused and metadata buckets. The kernel has to count them for each
+    /// scrape.</summary>
     [Argument("priority_stats")]
     public bool PriorityStats { get; init; }
 }

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>The table of tracked connections: how full it is, and what became of packets.</summary>
+/// <summary>Collects the size and statistics of the netfilter connection tracking table.</summary>
 internal sealed class ConntrackCollector(HostPaths host) : ICollector
 {
     private const int ColumnsMax = 32; // 17 in Linux 6
@@ -32,7 +32,7 @@ internal sealed class ConntrackCollector(HostPaths host) : ICollector
 
     public bool Collect(HostFiles files, FamilyPage page)
     {
-        // Without the kernel's module there are none.
+        // The files exist only if the conntrack module is loaded.
         var folder = $"{host.Proc}/sys/net/netfilter";
         if (!files.TryReadNumber($"{folder}/nf_conntrack_count", out var entries)) return false;
         page.Add(Entries, entries);

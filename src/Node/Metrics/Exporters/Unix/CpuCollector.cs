@@ -2,11 +2,12 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What each CPU spent its time on, from <c>/proc/stat</c>, and how often it was slowed down.</summary>
+/// <summary>Collects each CPU's time by mode from <c>/proc/stat</c>, and its thermal throttling counts.</summary>
 internal sealed class CpuCollector(HostPaths host, CpuOptions options) : ICollector
 {
     private const double TicksASecond = 100; // USER_HZ, the same on every Linux that runs .NET
-    private const double JumpMax = 3; // seconds; an idle time that falls by more begins anew: the CPU was away
+    // Seconds. If the idle time falls by this much, the CPU was offline, and its counters are reset.
+    private const double JumpMax = 3;
     private const int Idle = 3;
     private const int GuestUser = 8;
 
@@ -45,13 +46,13 @@ internal sealed class CpuCollector(HostPaths host, CpuOptions options) : ICollec
     {
         Span<double> now = stackalloc double[Modes.Length];
         for (var mode = 0; mode < GuestUser; mode++) now[mode] = line.TakeNumber() / TicksASecond;
-        // Guests came with Linux 2.6.33.
+        // The guest columns exist since Linux 2.6.33.
         for (var mode = GuestUser; mode < Modes.Length && line.TryTakeNumber(out var ticks); mode++)
             now[mode] = ticks / TicksASecond;
 
         if (!_last.TryGetValue(cpu, out var seconds)) _last[cpu] = seconds = new double[Modes.Length];
         if (seconds[Idle] - now[Idle] >= JumpMax) Array.Clear(seconds);
-        // The kernel's own sums fall by a tick now and then; a counter must not.
+        // The kernel's values sometimes fall by a tick, but a counter must never decrease.
         for (var mode = 0; mode < Modes.Length; mode++) seconds[mode] = Math.Max(seconds[mode], now[mode]);
 
         for (var mode = 0; mode < GuestUser; mode++)

@@ -2,13 +2,13 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the CPUs are, from <c>/proc/cpuinfo</c>; part of the collector cpu, by option.</summary>
+/// <summary>Collects CPU details from <c>/proc/cpuinfo</c>. An optional part of the <c>cpu</c> collector.</summary>
 internal sealed class CpuInfo
 {
     private const int Flags = 10;
     private const int Bugs = 11;
 
-    // In the order of the labels.
+    // The label names, in the order of the indexes that PlaceOf returns.
     private static readonly string[] Labels =
         ["package", "core", "cpu", "vendor", "family", "model", "model_name", "microcode", "stepping", "cachesize"];
 
@@ -33,7 +33,7 @@ internal sealed class CpuInfo
         if (options.BugsInclude.Length > 0) _bugs = new NameFilter(options.BugsInclude, "");
     }
 
-    /// <returns>Null when nothing of it is asked for.</returns>
+    /// <returns>Null if the options enable none of these metrics.</returns>
     public static CpuInfo? Of(HostPaths host, CpuOptions options) =>
         options.Info || options.FlagsInclude.Length > 0 || options.BugsInclude.Length > 0
             ? new CpuInfo(host, options) : null;

@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How often cores and packages were slowed down because they were hot; part of the collector cpu.</summary>
+/// <summary>Collects the thermal throttling counts of cores and packages. Part of the <c>cpu</c> collector.</summary>
 internal sealed class CpuThrottles(HostPaths host)
 {
     private static readonly Family Cores = Family.Counter(
@@ -15,9 +15,7 @@ internal sealed class CpuThrottles(HostPaths host)
     private readonly List<Place> _places = [];
     private int _count = -1;
 
-    /// <param name="cpus">How many CPUs run: where they are is read again when that changes.</param>
-    /// <param name="files">Reads the kernel's files.</param>
-    /// <param name="page">Takes the samples.</param>
+    /// <param name="cpus">The number of online CPUs. The topology is read again when it changes.</param>
     public void Collect(int cpus, HostFiles files, FamilyPage page)
     {
         if (cpus != _count) Find(files);
@@ -44,7 +42,7 @@ internal sealed class CpuThrottles(HostPaths host)
             if (!isCpu || !Directory.Exists($"{folder}/thermal_throttle")) continue;
             if (!files.TryReadText($"{folder}/topology/physical_package_id", out var package)) continue;
             if (!files.TryReadText($"{folder}/topology/core_id", out var core)) continue;
-            // CPUs of one core, and cores of one package, say the same.
+            // The CPUs of a core, and the cores of a package, have the same counts, so read each only once.
             _places.Add(new Place(folder, core, package, cores.Add((core, package)), packages.Add(package)));
         }
     }

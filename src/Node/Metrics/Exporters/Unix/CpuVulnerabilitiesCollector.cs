@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the kernel does about the weaknesses of the processor.</summary>
+/// <summary>Collects the state and mitigation of each CPU vulnerability.</summary>
 internal sealed class CpuVulnerabilitiesCollector(HostPaths host) : ICollector
 {
     private static readonly Family Info = Family.Gauge("node_cpu_vulnerabilities_info",
@@ -15,7 +15,7 @@ internal sealed class CpuVulnerabilitiesCollector(HostPaths host) : ICollector
         var names = HostFiles.List(folder);
         foreach (var name in names)
         {
-            // "Not affected", "Vulnerable: no microcode", "Mitigation: PTI"
+            // The text looks like "Not affected", "Vulnerable: no microcode" or "Mitigation: PTI".
             if (!files.TryReadText($"{folder}/{name}", out var text)) continue;
             var parts = text.ToLowerInvariant().Split(": ", 2);
             var mitigation = parts is ["mitigation", var what] ? what : "";

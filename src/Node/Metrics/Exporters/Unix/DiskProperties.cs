@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What udev knows of a disk; part of the collector diskstats.</summary>
+/// <summary>Collects a disk's udev properties. Part of the <c>diskstats</c> collector.</summary>
 internal sealed class DiskProperties(HostPaths host)
 {
     private static readonly Family Info = Family.Gauge("node_disk_info", "Info of /sys/block/<block_device>.");
@@ -56,7 +56,7 @@ internal sealed class DiskProperties(HostPaths host)
         }
     }
 
-    /// <summary>Lines such as <c>E:ID_MODEL=…</c> are properties.</summary>
+    /// <summary>Reads a disk's udev properties, which are lines such as <c>E:ID_MODEL=…</c>.</summary>
     private void Read(int major, int minor, HostFiles files)
     {
         _known.Clear();

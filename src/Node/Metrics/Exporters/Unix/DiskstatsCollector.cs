@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What disks did, from <c>/proc/diskstats</c>, and what they are, from udev.</summary>
+/// <summary>Collects disk I/O statistics from <c>/proc/diskstats</c>, and disk properties from udev.</summary>
 internal sealed class DiskstatsCollector(HostPaths host, DiskOptions options) : ICollector
 {
     private const double Sector = 512; // bytes, whatever the disk's own sectors are

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Who made the host, from <c>/sys/class/dmi/id</c>.</summary>
+/// <summary>Collects hardware vendor and product information from <c>/sys/class/dmi/id</c>.</summary>
 internal sealed class DmiCollector(HostPaths host) : ICollector
 {
     private static readonly Family Info = Family.Gauge(
@@ -20,7 +20,7 @@ internal sealed class DmiCollector(HostPaths host) : ICollector
         "system_vendor",
     ];
 
-    // It stays as it is until the host starts again.
+    // Cached, because the values cannot change until the host reboots.
     private (string Name, string Value)[]? _labels;
 
     public bool Collect(HostFiles files, FamilyPage page)

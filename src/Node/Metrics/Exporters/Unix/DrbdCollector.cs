@@ -36,7 +36,7 @@ internal sealed class DrbdCollector(HostPaths host) : ICollector
     {
         if (!files.TryReadLines($"{host.Proc}/drbd", out var text)) return false;
         var device = "";
-        // Words such as cs:Connected and ro:Primary/Secondary, behind the number of a device and a colon.
+        // The file has words such as cs:Connected and ro:Primary/Secondary, after a device number and a colon.
         for (var word = text.Take(); !word.IsEmpty; word = text.Take())
         {
             var value = new TextFields(word);

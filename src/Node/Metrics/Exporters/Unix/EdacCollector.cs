@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Errors that the memory corrected or could not, from <c>/sys/devices/system/edac</c>.</summary>
+/// <summary>Collects correctable and uncorrectable memory errors from <c>/sys/devices/system/edac</c>.</summary>
 internal sealed class EdacCollector(HostPaths host) : ICollector
 {
     private static readonly Family RowCorrected = Family.Counter(

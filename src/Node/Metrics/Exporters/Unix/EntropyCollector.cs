@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How much chance the kernel has collected.</summary>
+/// <summary>Collects the kernel's available entropy and pool size.</summary>
 internal sealed class EntropyCollector(HostPaths host) : ICollector
 {
     private static readonly Family Available = Family.Gauge(

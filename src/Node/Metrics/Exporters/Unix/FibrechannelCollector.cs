@@ -5,7 +5,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>Ports of Fibre Channel adapters, from <c>/sys/class/fc_host</c>.</summary>
 internal sealed class FibrechannelCollector(HostPaths host) : ICollector
 {
-    private const double NotCounted = ulong.MaxValue; // what the adapter's firmware does not count
+    private const double NotCounted = ulong.MaxValue; // marks a counter that the firmware lacks
 
     private static readonly FileValue[] Counters =
     [

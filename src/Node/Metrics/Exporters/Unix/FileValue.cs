@@ -2,13 +2,14 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>A file of one number that is a metric.</summary>
-/// <param name="File">Its name in the device's folder.</param>
-/// <param name="Family">What it is shown as.</param>
-/// <param name="Scale">What the number is multiplied by.</param>
+/// <summary>Maps a file that contains a single number to a metric.</summary>
+/// <param name="File">The file's name in the device's folder.</param>
+/// <param name="Family">The metric that the number is exported as.</param>
+/// <param name="Scale">The factor that converts the number to the metric's unit.</param>
 internal readonly record struct FileValue(string File, Family Family, double Scale = 1)
 {
-    /// <summary>Adds the numbers that are there; drivers leave out what their device does not know.</summary>
+    /// <summary>Adds a sample for each file that exists. Drivers omit the files that their device does not
+    /// support.</summary>
     public static void AddAll(
         FileValue[] values, string folder, HostFiles files, FamilyPage page,
         params ReadOnlySpan<(string Name, string Value)> labels)

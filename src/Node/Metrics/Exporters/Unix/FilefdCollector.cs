@@ -16,7 +16,7 @@ internal sealed class FilefdCollector(HostPaths host) : ICollector
         if (!files.TryReadLines($"{host.Proc}/sys/fs/file-nr", out var lines)) return false;
         if (!lines.TryTakeLine(out var line)) return false;
         page.Add(Allocated, line.TakeNumber());
-        line.Skip(1); // free ones: always 0 since Linux 2.6
+        line.Skip(1); // free handles, always 0 since Linux 2.6
         page.Add(Maximum, line.TakeNumber());
         return true;
     }

@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 namespace Weir.Node.Metrics.Exporters.Unix;
 
 /// <summary>How full the mounted file systems are.</summary>
-/// <param name="read">Asks one file system.</param>
+/// <param name="read">Reads the statistics of one file system.</param>
 internal sealed class FilesystemCollector(
     HostPaths host, FilesystemOptions options, MountStates.Reader read, TimeProvider time) : ICollector
 {
@@ -70,19 +70,19 @@ internal sealed class FilesystemCollector(
 
     private void FindMounts()
     {
-        // The first process sees the host's mounts, also from within a container that shares its processes.
+        // PID 1 sees the host's mounts, even from a container that shares the host's PID namespace.
         if (!_files.TryReadLines($"{host.Proc}/1/mountinfo", out var lines)
             && !_files.TryReadLines($"{host.Proc}/self/mountinfo", out lines)) return;
         while (lines.TryTakeLine(out var line))
         {
             var mount = Mount.Parse(line, _files);
-            // In a container the host's file systems stand below its root.
+            // In a container, the host's mounts are below rootfs_path, which is removed from the label.
             var point = mount.MountPoint;
             if (point == host.Root) point = "/";
             else if (host.Root.Length > 0 && point.StartsWith($"{host.Root}/", StringComparison.Ordinal))
                 point = point[host.Root.Length..];
             if (!_points.Takes(point) || !_types.Takes(mount.Type)) continue;
-            // Mounted twice on one point: only the upper one can be asked.
+            // If a file system is mounted twice on one point, only the top mount can be queried.
             if (_seen.Add((mount.Device, point, mount.Type))) _mounts.Add(mount with { MountPoint = point });
         }
     }

@@ -28,7 +28,7 @@ internal sealed class HwmonCollector(HostPaths host, HwmonOptions options) : ICo
                 page.Add(ChipNames, 1, ("chip", chip), ("chip_name", readable));
             _shown.Clear();
             AddSensors(folder, chip, files, page);
-            // Drivers of old keep the sensors with the device.
+            // Older drivers keep the sensor files in the device's folder.
             if (Directory.Exists($"{folder}/device")) AddSensors($"{folder}/device", chip, files, page);
         }
 
@@ -58,8 +58,8 @@ internal sealed class HwmonCollector(HostPaths host, HwmonOptions options) : ICo
         }
     }
 
-    /// <summary>The number of a monitor depends on the order in which drivers are loaded; where its device is does
-    /// not.</summary>
+    /// <summary>Names a chip by its device's bus address, because the hwmon number depends on the order in which
+    /// drivers load.</summary>
     private static string ChipOf(string folder, string monitor, string name)
     {
         var link = new DirectoryInfo($"{folder}/device");
@@ -73,7 +73,8 @@ internal sealed class HwmonCollector(HostPaths host, HwmonOptions options) : ICo
         return Clean(name) is { Length: > 0 } cleaned ? cleaned : Clean(monitor);
     }
 
-    /// <summary>What a label of this collector may hold: small letters, digits, <c>:</c> and <c>_</c>.</summary>
+    /// <summary>Converts a name to lowercase, and replaces everything but letters, digits and <c>:</c> with
+    /// <c>_</c>.</summary>
     private static string Clean(string name) => string.Create(name.Length, name, static (cleaned, from) =>
     {
         for (var i = 0; i < cleaned.Length; i++)

@@ -2,21 +2,21 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Reads one kind of facts about the host.</summary>
+/// <summary>Collects one kind of host metrics.</summary>
 internal interface ICollector
 {
-    /// <summary>What was left out last time, though the rest was read; null for nothing.</summary>
+    /// <summary>Why a part of the last collection was omitted, or null if it was complete.</summary>
     CollectorFailure? Failure => null;
 
-    /// <summary>Does beforehand what may take long; most have nothing of the kind.</summary>
-    /// <exception cref="InvalidDataException">As with <see cref="Collect"/>.</exception>
+    /// <summary>Does slow, asynchronous work before <see cref="Collect"/>. Most collectors have none.</summary>
+    /// <exception cref="InvalidDataException">A kernel file has an unexpected format.</exception>
     ValueTask PrepareAsync(CancellationToken cancel) => ValueTask.CompletedTask;
 
-    /// <summary>Adds what the kernel says now.</summary>
-    /// <param name="files">Reads its files.</param>
-    /// <param name="page">Takes the samples, in any order.</param>
+    /// <summary>Adds samples with the kernel's current values.</summary>
+    /// <param name="files">The reader for the kernel's files.</param>
+    /// <param name="page">Receives the samples, in any order.</param>
     /// <returns>False when the host has nothing of this kind.</returns>
-    /// <exception cref="InvalidDataException">A file is not what it should be: nothing of this collector is
-    /// shown.</exception>
+    /// <exception cref="InvalidDataException">A kernel file has an unexpected format. All samples of this collector are
+    /// then omitted.</exception>
     bool Collect(HostFiles files, FamilyPage page);
 }

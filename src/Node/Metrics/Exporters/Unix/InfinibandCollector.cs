@@ -6,7 +6,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 internal sealed class InfinibandCollector(HostPaths host) : ICollector
 {
     private const double BytesAGigabit = 1_000_000_000 / 8d;
-    private const double Lanes = 4; // data is counted a lane, and a port has four
+    private const double Lanes = 4; // data counters are per lane, and a port has four
 
     private static readonly FileValue[] Counters =
     [
@@ -106,7 +106,7 @@ internal sealed class InfinibandCollector(HostPaths host) : ICollector
     private static void AddPort(string folder, string device, string port, HostFiles files, FamilyPage page)
     {
         ReadOnlySpan<(string, string)> labels = [("device", device), ("port", port)];
-        // "4: ACTIVE", "40 Gb/sec (4X QDR)"
+        // The values look like "4: ACTIVE" and "40 Gb/sec (4X QDR)".
         if (files.TryRead($"{folder}/state", out var text))
             page.Add(State, TextFields.Parse(new TextFields(text).TakeUntil((byte)':')), labels);
         if (files.TryRead($"{folder}/phys_state", out text))

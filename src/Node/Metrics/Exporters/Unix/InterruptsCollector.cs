@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How often each CPU was interrupted by what, from <c>/proc/interrupts</c>.</summary>
+/// <summary>Collects interrupt counts by CPU and source, from <c>/proc/interrupts</c>.</summary>
 internal sealed class InterruptsCollector(HostPaths host) : ICollector
 {
     private static readonly Family Interrupts = Family.Counter("node_interrupts_total", "Interrupt details.");
@@ -22,7 +22,7 @@ internal sealed class InterruptsCollector(HostPaths host) : ICollector
             var type = files.ToText(line.TakeUntil((byte)':').Trim((byte)' '));
             var count = 0;
             while (count < cpus && line.TryTakeNumber(out var value)) _counts[count++] = value;
-            // ERR and MIS are counted for all CPUs together.
+            // Skip ERR and MIS, which have a single total instead of a count per CPU.
             if (count < cpus || line.Rest.Trim((byte)' ').IsEmpty) continue;
             var hasDevices = type.Length > 0 && char.IsAsciiDigit(type[0]);
             var info = files.ToText(hasDevices ? line.Take() : line.Rest.Trim((byte)' '));
@@ -37,7 +37,7 @@ internal sealed class InterruptsCollector(HostPaths host) : ICollector
         return true;
     }
 
-    /// <summary>The rest with one blank between words: the kernel aligns its columns.</summary>
+    /// <summary>Joins the remaining words with single spaces, which removes the kernel's column padding.</summary>
     private static string JoinWords(ref TextFields line, HostFiles files)
     {
         Span<byte> joined = stackalloc byte[256];

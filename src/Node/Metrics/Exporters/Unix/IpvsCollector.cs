@@ -5,7 +5,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the kernel's load balancer did, from <c>/proc/net/ip_vs</c> and <c>ip_vs_stats</c>.</summary>
+/// <summary>Collects IPVS load balancer statistics from <c>/proc/net/ip_vs</c> and <c>ip_vs_stats</c>.</summary>
 internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : ICollector
 {
     // Columns of the third line of the statistics.
@@ -27,7 +27,7 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
     private static readonly Family Inactive = Family.Gauge(
         "node_ipvs_backend_connections_inactive", "The current inactive connections by local and remote address.");
 
-    // In the order of the original, whatever that of the option is.
+    // The labels in node_exporter's order, regardless of their order in the option.
     private readonly string[] _labels = options.BackendLabels.Count == 0
         ? IpvsOptions.Labels : [.. IpvsOptions.Labels.Intersect(options.BackendLabels)];
     private readonly Dictionary<string, Backend> _backends = new(StringComparer.Ordinal);
@@ -36,7 +36,7 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
     {
         if (!files.TryReadLines($"{host.Net}/ip_vs_stats", out var lines)) return false;
         lines.TryTakeLine(out _);
-        lines.TryTakeLine(out _); // names of the columns take two lines
+        lines.TryTakeLine(out _); // the header has two lines
         lines.TryTakeLine(out var totals);
         foreach (var total in Totals) page.Add(total, totals.TakeHexadecimal());
         if (files.TryReadLines($"{host.Net}/ip_vs", out lines)) AddBackends(lines, files);
@@ -50,7 +50,8 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
         return true;
     }
 
-    /// <summary>Services stand above their backends, which begin with an arrow.</summary>
+    /// <summary>Parses <c>ip_vs</c>, in which each service's line is followed by its backends, marked with an
+    /// arrow.</summary>
     private void AddBackends(TextFields lines, HostFiles files)
     {
         _backends.Clear();
@@ -70,7 +71,7 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
             else if (first == "->" && protocol.Length > 0)
             {
                 var (remote, remotePort) = ParseAddress(line.Take());
-                line.Skip(1); // how packets get there
+                line.Skip(1); // the forwarding method
                 var backend = Find([local, localPort, remote, remotePort, protocol, mark]);
                 backend.Weight += line.TakeNumber();
                 backend.Active += line.TakeNumber();
@@ -79,7 +80,7 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
         }
     }
 
-    /// <param name="values">In the order of <see cref="IpvsOptions.Labels"/>.</param>
+    /// <param name="values">The label values, in the order of <see cref="IpvsOptions.Labels"/>.</param>
     private Backend Find(string[] values)
     {
         var labels = _labels.Select(label => (label, values[Array.IndexOf(IpvsOptions.Labels, label)])).ToArray();

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How many tasks the kernel found that hung, since Linux 6.14.</summary>
+/// <summary>Collects the number of hung tasks that the kernel has detected. Available since Linux 6.14.</summary>
 internal sealed class KernelHungCollector(HostPaths host) : ICollector
 {
     private static readonly Family Tasks = Family.Counter(

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Equal pages of memory that the kernel joined, from <c>/sys/kernel/mm/ksm</c>.</summary>
+/// <summary>Collects kernel samepage merging (KSM) statistics from <c>/sys/kernel/mm/ksm</c>.</summary>
 internal sealed class KsmdCollector(HostPaths host) : ICollector
 {
     private static readonly FileValue[] Values =

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What only the kernel's calls tell of a host.</summary>
+/// <summary>Wraps the system calls for host data that has no file in <c>/proc</c> or <c>/sys</c>.</summary>
 internal static partial class LinuxHost
 {
     private const int NameBytes = 65; // of each field of utsname
@@ -25,8 +25,9 @@ internal static partial class LinuxHost
         return names;
     }
 
-    /// <summary>Asks how the clock is kept; changes nothing.</summary>
-    /// <returns>The clock's state, 5 while it is not synchronized; -1 where this process may not ask.</returns>
+    /// <summary>Reads the clock's synchronization state with adjtimex(2), without changing it.</summary>
+    /// <returns>The clock's state, which is 5 while it is not synchronized, or -1 if the call is not
+    /// permitted.</returns>
     public static int ReadClock(out ClockState clock)
     {
         clock = default;
@@ -35,7 +36,7 @@ internal static partial class LinuxHost
         return state;
     }
 
-    /// <returns>0, or the kernel's error.</returns>
+    /// <returns>0 on success, or the errno.</returns>
     public static int ReadFileSystem(string path, out FileSystemState state)
     {
         state = default;
@@ -95,7 +96,7 @@ internal static partial class LinuxHost
         public long Id;
         public long NameLengthMax;
 
-        /// <summary>The unit of the counts of blocks. The block size is only the best size for a transfer.</summary>
+        /// <summary>The unit of the block counts. <see cref="BlockSize"/> is only the optimal transfer size.</summary>
         public long FragmentSize;
     }
 }

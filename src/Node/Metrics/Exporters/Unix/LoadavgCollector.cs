@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How many tasks ran or waited on average, from <c>/proc/loadavg</c>.</summary>
+/// <summary>Collects the load averages from <c>/proc/loadavg</c>.</summary>
 internal sealed class LoadavgCollector(HostPaths host) : ICollector
 {
     private static readonly Family Load1 = Family.Gauge("node_load1", "1m load average.");

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Whether software RAIDs are whole, from <c>/proc/mdstat</c>.</summary>
+/// <summary>Collects the state of software RAID arrays from <c>/proc/mdstat</c>.</summary>
 internal sealed class MdadmCollector(HostPaths host) : ICollector
 {
     private static readonly string[] States = ["active", "inactive", "recovering", "resync", "check"];
@@ -32,7 +32,7 @@ internal sealed class MdadmCollector(HostPaths host) : ICollector
         _devices.Clear();
         while (lines.TryTakeLine(out var line))
         {
-            // md0 : active raid1 sdb1[1] sda1[0] sdc1[2](S)
+            // A device's first line looks like "md0 : active raid1 sdb1[1] sda1[0] sdc1[2](S)".
             var name = line.Take();
             if (!name.StartsWith("md"u8) || !line.Take().SequenceEqual(":"u8)) continue;
             var device = files.ToText(name);
@@ -53,7 +53,7 @@ internal sealed class MdadmCollector(HostPaths host) : ICollector
         var blocks = size.TakeNumber();
         var (required, active) = CountDisks(disks, size.Rest, state);
         var synced = blocks;
-        // Lines of a device go on until an empty one.
+        // A device's lines end with an empty line.
         while (lines.TryTakeLine(out var line) && !line.Rest.IsEmpty)
         {
             if (WorkOf(line.Rest) is not { } work) continue;
@@ -70,8 +70,8 @@ internal sealed class MdadmCollector(HostPaths host) : ICollector
         page.Add(Synced, synced, ("device", device));
     }
 
-    /// <summary>Reads <c>[3/2]</c>: three are needed, two are there. Levels that cannot do without one have no such
-    /// numbers.</summary>
+    /// <summary>Parses <c>[3/2]</c>, which means three disks required and two active. RAID levels without redundancy
+    /// have no such numbers.</summary>
     private static (double Required, double Active) CountDisks(
         ReadOnlySpan<byte> disks, ReadOnlySpan<byte> size, string state)
     {
@@ -88,7 +88,8 @@ internal sealed class MdadmCollector(HostPaths host) : ICollector
         : line.IndexOf("resync"u8) >= 0 ? "resync"
         : line.IndexOf("check"u8) >= 0 ? "check" : null;
 
-    /// <summary>Reads <c>(16775552/195310144)</c>; 0 of what has not begun.</summary>
+    /// <summary>Parses the synced blocks from <c>(16775552/195310144)</c>. Returns 0 if the sync has not
+    /// started.</summary>
     private static double SyncedIn(ReadOnlySpan<byte> line)
     {
         var start = line.IndexOf((byte)'(');

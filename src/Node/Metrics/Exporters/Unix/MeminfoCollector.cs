@@ -24,7 +24,7 @@ internal sealed class MeminfoCollector(HostPaths host) : ICollector
         return true;
     }
 
-    // Active(anon) is Active_anon.
+    // Converts "Active(anon)" to "Active_anon".
     private static string Name(string field) => field.Replace('(', '_').Replace(")", "", StringComparison.Ordinal);
 
     private static Family Create(string name) =>

@@ -25,7 +25,7 @@ internal sealed class MeminfoNumaCollector(HostPaths host) : ICollector
             if (!files.TryReadLines($"{folder}/meminfo", out var lines)) continue;
             while (lines.TryTakeLine(out var line))
             {
-                // Node 0 MemTotal: 24683728 kB
+                // A line looks like "Node 0 MemTotal: 24683728 kB".
                 line.Skip(2);
                 var field = line.Take().TrimEnd((byte)':');
                 var value = line.TakeNumber();

@@ -17,7 +17,7 @@ internal sealed record Mount(
     public bool IsSuperblockReadOnly { get; init; }
 
     /// <summary>Reads a line such as <c>36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw</c>.</summary>
-    /// <exception cref="InvalidDataException">It is none.</exception>
+    /// <exception cref="InvalidDataException">The line is malformed.</exception>
     public static Mount Parse(TextFields line, HostFiles files)
     {
         var id = TextFields.TryParse(line.Take(), out var own) ? (long)own : 0;

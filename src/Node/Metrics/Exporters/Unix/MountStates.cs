@@ -3,27 +3,27 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Asks file systems how full they are. One whose server is gone may never answer: the others do not wait for
-/// it, and it is not asked again until it has answered.</summary>
-/// <param name="read">Asks one, by the path of its mount point; 0 or the kernel's error.</param>
-/// <param name="timeout">How long one may take.</param>
-/// <param name="time">Measures it.</param>
+/// <summary>Queries the usage of file systems, with a timeout for each. A hung network mount does not delay the others
+/// further, and is not queried again until it has responded.</summary>
+/// <param name="read">Queries one file system by its mount point, and returns 0 or the errno.</param>
+/// <param name="timeout">The timeout for each file system.</param>
+/// <param name="time">The clock for the timeout.</param>
 internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, byte> _unanswered = new(StringComparer.Ordinal);
 
     public delegate int Reader(string path, out LinuxHost.FileSystemState state);
 
-    /// <param name="paths">Of mount points.</param>
-    /// <param name="cancel">Gives up waiting.</param>
-    /// <returns>In the order of the paths.</returns>
+    /// <param name="paths">The mount points to query.</param>
+    /// <param name="cancel">Cancels the wait.</param>
+    /// <returns>One result for each path, in the same order.</returns>
     public async Task<MountAnswer[]> ReadAsync(IReadOnlyList<string> paths, CancellationToken cancel)
     {
         var answers = new MountAnswer[paths.Count];
         for (var next = 0; next < paths.Count;)
         {
             var turn = new Turn(paths, next, time);
-            // A thread of its own: the pool's must not end up waiting for a dead server.
+            // Use a dedicated thread, so that a dead server cannot block the thread pool.
             var work = Task.Factory.StartNew(
                 () => Run(turn), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             next = await WaitAsync(turn, work, cancel);
@@ -35,7 +35,7 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
         return answers;
     }
 
-    /// <returns>The first path that has no answer yet; their count when all have.</returns>
+    /// <returns>The index of the first path without a result, or the number of paths if all have one.</returns>
     private async Task<int> WaitAsync(Turn turn, Task work, CancellationToken cancel)
     {
         for (var patience = timeout; ;)
@@ -47,7 +47,7 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
             }
             catch (TimeoutException)
             {
-                // Many that are slow but answer are no reason to give up.
+                // The timeout applies to each mount, so that many slow mounts do not add up to a failure.
                 patience = timeout - time.GetElapsedTime(turn.Since);
                 if (patience <= TimeSpan.Zero) return turn.Abandon();
             }
@@ -74,7 +74,7 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
         }
     }
 
-    /// <summary>The paths that one thread asks about, until it is given up.</summary>
+    /// <summary>The progress of one worker thread through the paths, until it finishes or is abandoned.</summary>
     private sealed class Turn(IReadOnlyList<string> paths, int first, TimeProvider time)
     {
         private const int Abandoned = -1;
@@ -86,26 +86,26 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
 
         public int First { get; } = first;
 
-        /// <summary>Since when, as a timestamp.</summary>
+        /// <summary>The timestamp at which the current query started.</summary>
         public long Since => Volatile.Read(ref _since);
 
         public MountAnswer[] Answers { get; } = new MountAnswer[paths.Count];
 
-        /// <returns>False when nobody waits for the rest.</returns>
+        /// <returns>False if this worker has been abandoned.</returns>
         public bool TryAdvance(int next)
         {
             Volatile.Write(ref _since, time.GetTimestamp());
             return Interlocked.CompareExchange(ref _next, next, next - 1) == next - 1;
         }
 
-        /// <returns>The path that it hangs at.</returns>
+        /// <returns>The index of the path whose query hangs.</returns>
         public int Abandon() => Interlocked.Exchange(ref _next, Abandoned);
     }
 }
 
-/// <summary>What a file system said.</summary>
-/// <param name="Problem">Why there is no state; "" when there is one.</param>
-/// <param name="State">Its sizes.</param>
+/// <summary>The result of querying one file system.</summary>
+/// <param name="Problem">The error message, or "" on success.</param>
+/// <param name="State">The file system's block and inode counts.</param>
 internal readonly record struct MountAnswer(string Problem, LinuxHost.FileSystemState State)
 {
     public static MountAnswer TimedOut => new("mountpoint timeout", default) { IsTimedOut = true };

@@ -5,27 +5,27 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Which devices, mounts or fields are shown.</summary>
+/// <summary>Selects devices, mounts or fields by include and exclude regular expressions.</summary>
 internal sealed class NameFilter
 {
     private readonly GoRegex? _include;
     private readonly GoRegex? _exclude;
 
-    /// <param name="include">A pattern; "" takes every name.</param>
-    /// <param name="exclude">A pattern; "" leaves out none.</param>
+    /// <param name="include">The names to include, or "" for all.</param>
+    /// <param name="exclude">The names to exclude, or "" for none.</param>
     public NameFilter(string include, string exclude)
     {
         _include = include.Length > 0 ? GoRegex.Compile(include) : null;
         _exclude = exclude.Length > 0 ? GoRegex.Compile(exclude) : null;
     }
 
-    /// <summary>Reports a pattern that is none.</summary>
+    /// <summary>Reports an invalid regular expression.</summary>
     public static void Check(OptionProblems problems, string argument, string pattern)
     {
         if (!GoRegex.TryCompile(pattern, out _, out var error)) problems.Add(argument, error);
     }
 
-    /// <summary>Reports patterns that are none, or that exclude each other.</summary>
+    /// <summary>Reports invalid regular expressions, and that only one of the two may be set.</summary>
     public static void CheckPair(
         OptionProblems problems, (string Argument, string Pattern) include, (string Argument, string Pattern) exclude)
     {

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What network devices are and how they are set, from <c>/sys/class/net</c>.</summary>
+/// <summary>Collects the properties and settings of network devices from <c>/sys/class/net</c>.</summary>
 internal sealed class NetclassCollector(HostPaths host, NetclassOptions options) : ICollector
 {
     private const double BytesAMegabit = 1_000_000 / 8d;
@@ -44,7 +44,7 @@ internal sealed class NetclassCollector(HostPaths host, NetclassOptions options)
         foreach (var device in devices)
         {
             var folder = $"{host.Sys}/class/net/{device}";
-            // Beside the devices stands the file bonding_masters.
+            // This also skips the file bonding_masters, which is not a device.
             if (!_filter.Takes(device) || !files.TryReadText($"{folder}/operstate", out var state)) continue;
             page.Add(Up, state == "up" ? 1 : 0, ("device", device));
             var isUp = files.TryReadNumber($"{folder}/flags", out var flags) && ((int)flags & AdministrativelyUp) != 0;

@@ -33,7 +33,7 @@ internal sealed class NetdevCollector(HostPaths host, NetdevOptions options) : I
         if (!files.TryReadLines($"{host.Net}/dev", out var lines)) return false;
         _devices.Clear();
         lines.TryTakeLine(out _);
-        lines.TryTakeLine(out _); // names of the columns take two lines
+        lines.TryTakeLine(out _); // the header has two lines
         while (lines.TryTakeLine(out var line))
         {
             var name = line.TakeUntil((byte)':').Trim((byte)' ');
@@ -62,7 +62,7 @@ internal sealed class NetdevCollector(HostPaths host, NetdevOptions options) : I
         {
             foreach (var unicast in device.GetIPProperties().UnicastAddresses)
             {
-                var address = new IPAddress(unicast.Address.GetAddressBytes()); // without the device behind a %
+                var address = new IPAddress(unicast.Address.GetAddressBytes()); // drops the IPv6 zone
                 page.Add(AddressInfo, 1, ("device", device.Name), ("address", address.ToString()),
                     ("netmask", unicast.PrefixLength.ToString(CultureInfo.InvariantCulture)),
                     ("scope", ScopeOf(address)));

@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the protocols counted, from <c>/proc/net/netstat</c>, <c>snmp</c> and <c>snmp6</c>.</summary>
+/// <summary>Collects network protocol counters from <c>/proc/net/netstat</c>, <c>snmp</c> and <c>snmp6</c>.</summary>
 internal sealed class NetstatCollector : ICollector
 {
     private const int FieldBytesMax = 256;
@@ -49,7 +49,8 @@ internal sealed class NetstatCollector : ICollector
         }
     }
 
-    /// <summary>A field a line; <c>Udp6InErrors</c> is the field InErrors of Udp6.</summary>
+    /// <summary>Parses <c>snmp6</c>, which has one field per line. <c>Udp6InErrors</c> is the field InErrors of
+    /// Udp6.</summary>
     private void AddVersion6(TextFields lines, FamilyPage page)
     {
         while (lines.TryTakeLine(out var line))

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the host asked NFS servers, from <c>/proc/net/rpc/nfs</c>.</summary>
+/// <summary>Collects NFS client statistics from <c>/proc/net/rpc/nfs</c>.</summary>
 internal sealed class NfsCollector(HostPaths host) : ICollector
 {
     private static readonly Family Packets = Family.Counter(

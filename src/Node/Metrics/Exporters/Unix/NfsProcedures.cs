@@ -22,17 +22,18 @@ internal static class NfsProcedures
         + "GetDeviceInfo LayoutCommit LayoutReturn SecinfoNoName TestStateID FreeStateID GetDeviceList "
         + "BindConnToSession DestroyClientID Seek Allocate DeAllocate LayoutStats Clone");
 
-    // "-" is what the original does not show.
+    // "-" marks an operation that node_exporter does not export.
     private static readonly string[] Server4 = Split(
         "- - - Access Close Commit Create DelegPurge DelegReturn GetAttr GetFH Link Lock Lockt Locku Lookup LookupRoot "
         + "Nverify Open OpenAttr OpenConfirm OpenDgrd PutFH - - Read ReadDir ReadLink Remove Rename Renew RestoreFH "
         + "SaveFH SecInfo SetAttr - - Verify Write RelLockOwner");
 
-    /// <param name="line">Behind its first word.</param>
-    /// <param name="kind">The first word, <c>proc3</c>.</param>
-    /// <param name="family">Has the labels proto and method.</param>
-    /// <param name="page">Takes the samples.</param>
-    /// <param name="isServer">The line is the server's: it names other procedures for version 4, and no Null.</param>
+    /// <param name="line">The rest of the line, after its first word.</param>
+    /// <param name="kind">The line's first word, such as <c>proc3</c>.</param>
+    /// <param name="family">The metric, which has the labels <c>proto</c> and <c>method</c>.</param>
+    /// <param name="page">Receives the samples.</param>
+    /// <param name="isServer">Whether these are server statistics, which have other version 4 procedures, and omit
+    /// Null.</param>
     /// <returns>False when the line is of another kind.</returns>
     public static bool TryAdd(TextFields line, string kind, Family family, FamilyPage page, bool isServer)
     {
@@ -45,7 +46,7 @@ internal static class NfsProcedures
             _ => ("", []),
         };
         if (names.Length == 0) return false;
-        line.Skip(1); // how many there are: newer kernels have more, older ones fewer
+        line.Skip(1); // the number of procedures, which depends on the kernel
         foreach (var name in names)
         {
             if (!line.TryTakeNumber(out var calls)) break;

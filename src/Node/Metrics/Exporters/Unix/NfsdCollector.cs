@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the host's own NFS server did, from <c>/proc/net/rpc/nfsd</c>.</summary>
+/// <summary>Collects NFS server statistics from <c>/proc/net/rpc/nfsd</c>.</summary>
 internal sealed class NfsdCollector(HostPaths host) : ICollector
 {
     private static readonly Family Requests = Create(
@@ -14,7 +14,7 @@ internal sealed class NfsdCollector(HostPaths host) : ICollector
     private static readonly Family Errors = Create(
         "rpc_errors_total", "Total number of NFSd RPC errors by error type.");
 
-    // The first columns of each line; null for one that is not shown.
+    // The leading columns of each line. A null family marks a column that is not exported.
     private static readonly Dictionary<string, (Family? Family, string Label, string Value)[]> Lines =
         new(StringComparer.Ordinal)
         {

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What NVMe disks are, from <c>/sys/class/nvme</c>.</summary>
+/// <summary>Collects information about NVMe devices from <c>/sys/class/nvme</c>.</summary>
 internal sealed class NvmeCollector(HostPaths host) : ICollector
 {
     private static readonly Family Info = Family.Gauge(

@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the distribution is, from <c>os-release</c>.</summary>
+/// <summary>Collects the distribution's name and version from <c>os-release</c>.</summary>
 internal sealed class OsCollector(HostPaths host) : ICollector
 {
     private static readonly Family Info = Family.Gauge(
@@ -57,7 +57,7 @@ internal sealed class OsCollector(HostPaths host) : ICollector
         return isQuoted ? value[1..^1] : value;
     }
 
-    /// <returns>24.04 of <c>24.04.1</c>; null of what does not begin with a number.</returns>
+    /// <returns>For example 24.04 for <c>24.04.1</c>. Null if the version does not start with a number.</returns>
     private static double? MajorAndMinor(string version)
     {
         var end = version.AsSpan().IndexOfAnyExceptInRange('0', '9');

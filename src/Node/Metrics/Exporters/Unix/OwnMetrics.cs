@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the process that writes the page uses itself.</summary>
+/// <summary>Collects the <c>process_…</c> metrics of the Weir process.</summary>
 internal static class OwnMetrics
 {
     private const double TicksASecond = 100; // USER_HZ
@@ -31,7 +31,7 @@ internal static class OwnMetrics
     public static void Collect(HostFiles files, FamilyPage page)
     {
         if (!files.TryReadLines($"/proc/self/stat", out var stat)) return;
-        stat.TakeUntil((byte)')'); // the name may hold blanks
+        stat.TakeUntil((byte)')'); // the name may contain spaces
         stat.Skip(11);
         page.Add(CpuSeconds, (stat.TakeNumber() + stat.TakeNumber()) / TicksASecond);
         stat.Skip(6);
@@ -53,7 +53,7 @@ internal static class OwnMetrics
             var isFiles = line.Rest.StartsWith("Max open files"u8);
             if (!isFiles && !line.Rest.StartsWith("Max address space"u8)) continue;
             line.Skip(3);
-            // No number: there is no limit.
+            // "unlimited" is not a number, and becomes the maximum.
             var limit = line.TryTakeNumber(out var number) ? number : ulong.MaxValue;
             page.Add(isFiles ? OpenFilesMax : VirtualBytesMax, limit);
         }

@@ -3,13 +3,13 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Batteries and mains, from <c>/sys/class/power_supply</c>.</summary>
+/// <summary>Collects the state of batteries and power supplies from <c>/sys/class/power_supply</c>.</summary>
 internal sealed class PowersupplyclassCollector(HostPaths host, PowersupplyOptions options) : ICollector
 {
     private const double Micro = 1e-6;
     private const double Tenth = 0.1;
 
-    // Files whose metric has another name, or another unit than a millionth.
+    // The numeric files, each with its metric name and the factor for its unit.
     private static readonly FileValue[] Values =
     [
         .. new[]

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How long tasks waited for what they need, from <c>/proc/pressure</c>.</summary>
+/// <summary>Collects pressure stall information (PSI) from <c>/proc/pressure</c>.</summary>
 internal sealed class PressureCollector(HostPaths host) : ICollector
 {
     private const double MicrosecondsASecond = 1_000_000;
@@ -34,7 +34,7 @@ internal sealed class PressureCollector(HostPaths host) : ICollector
         var isThere = false;
         foreach (var (file, some, full) in Resources)
         {
-            // Not every kernel has all of them.
+            // Not every kernel has all of these files.
             if (!files.TryReadLines($"{host.Proc}/pressure/{file}", out var lines)) continue;
             isThere = true;
             while (lines.TryTakeLine(out var line))

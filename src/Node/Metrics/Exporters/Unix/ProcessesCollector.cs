@@ -5,7 +5,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>How many processes and threads there are, by state.</summary>
 internal sealed class ProcessesCollector(HostPaths host) : ICollector
 {
-    private const int NameBytes = 32 * 1024; // names of a folder that are read at once
+    private const int NameBytes = 32 * 1024; // the buffer size for folder listings
 
     private static readonly Family Threads = Family.Gauge("node_processes_threads", "Allocated threads in system");
     private static readonly Family Pids = Family.Gauge("node_processes_pids", "Number of PIDs");
@@ -24,7 +24,7 @@ internal sealed class ProcessesCollector(HostPaths host) : ICollector
 
     private readonly byte[] _processNames = new byte[NameBytes];
     private readonly byte[] _threadNames = new byte[NameBytes];
-    private readonly int[] _processes = new int[128]; // by the letter of the state
+    private readonly int[] _processes = new int[128]; // indexed by the state letter
     private readonly int[] _threads = new int[128];
 
     public bool Collect(HostFiles files, FamilyPage page)
@@ -68,12 +68,12 @@ internal sealed class ProcessesCollector(HostPaths host) : ICollector
         }
     }
 
-    /// <returns>The letter of the state; null when it has ended meanwhile.</returns>
+    /// <returns>The state letter, or null if the task has exited meanwhile.</returns>
     private static int? ReadState(HostFiles files, string path, out double threads)
     {
         threads = 0;
         if (!files.TryRead($"{path}", out var text)) return null;
-        // The name stands in brackets and may hold any.
+        // The name is in parentheses, and may itself contain parentheses.
         var fields = new TextFields(text[(text.LastIndexOf((byte)')') + 1)..]);
         var state = fields.Take();
         fields.Skip(16);

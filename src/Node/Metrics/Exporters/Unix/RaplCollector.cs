@@ -24,7 +24,7 @@ internal sealed class RaplCollector(HostPaths host) : ICollector
             if (!files.TryReadText($"{path}/name", out var name)) continue;
             if (!files.TryReadNumber($"{path}/energy_uj", out var energy)) continue;
             isThere = true;
-            // package-1 is the zone package with the index 1; others are numbered as they come.
+            // "package-1" is the zone "package" with index 1. Zones without an index are numbered in order.
             var dash = name.LastIndexOf('-');
             if (dash > 0 && int.TryParse(name.AsSpan(dash + 1), CultureInfo.InvariantCulture, out var index))
                 name = name[..dash];

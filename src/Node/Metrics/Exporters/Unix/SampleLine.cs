@@ -11,9 +11,9 @@ internal static class SampleLine
 
     private static readonly string[] Words = ["nan", "inf", "+inf", "-inf", "infinity", "+infinity", "-infinity"];
 
-    /// <param name="line">Without blanks around it.</param>
-    /// <param name="length">Of the name.</param>
-    /// <returns>False when it is no sample, or has a time of its own, which such files must not have.</returns>
+    /// <param name="line">The line, without leading or trailing whitespace.</param>
+    /// <param name="length">The length of the metric name.</param>
+    /// <returns>False if the line is not a valid sample, or has a timestamp, which textfiles must not have.</returns>
     public static bool TryReadName(ReadOnlySpan<byte> line, out int length)
     {
         length = LengthOfName(line);

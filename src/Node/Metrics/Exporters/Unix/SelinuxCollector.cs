@@ -24,7 +24,7 @@ internal sealed class SelinuxCollector(HostPaths host) : ICollector
         return true;
     }
 
-    /// <returns>1 enforcing, 0 permissive, -1 disabled.</returns>
+    /// <returns>1 for enforcing, 0 for permissive, and -1 for disabled.</returns>
     private double ReadConfiguredMode(HostFiles files)
     {
         files.TryRead($"{host.Root}/etc/selinux/config", out var text);

@@ -2,11 +2,12 @@ using System.Globalization;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What a sensor's file says, told by its name: <c>temp1_max</c> is the property max of temp1.</summary>
-/// <param name="Sensor"><c>temp1</c>.</param>
-/// <param name="Family">What its number is shown as.</param>
-/// <param name="Scale">What the number is multiplied by.</param>
-/// <param name="IsLabel">It holds the sensor's name for people, no number.</param>
+/// <summary>The meaning of a sensor file, derived from its name: <c>temp1_max</c> is the property max of the sensor
+/// temp1.</summary>
+/// <param name="Sensor">The sensor's name, such as <c>temp1</c>.</param>
+/// <param name="Family">The metric that the file's number is exported as.</param>
+/// <param name="Scale">The factor that converts the number to the metric's unit.</param>
+/// <param name="IsLabel">Whether the file holds the sensor's human-readable label instead of a number.</param>
 internal sealed record SensorValue(string Sensor, Family Family, double Scale, bool IsLabel)
 {
     private const double Milli = 0.001;
@@ -18,10 +19,11 @@ internal sealed record SensorValue(string Sensor, Family Family, double Scale, b
         "humidity", "intrusion", "freq",
     ];
 
-    /// <summary>Clocks are known by their name for people, <c>sclk</c>, and not shown where they have none.</summary>
+    /// <summary>Whether this is a frequency sensor. Such a sensor is exported under its label, such as <c>sclk</c>, and
+    /// skipped if it has none.</summary>
     public bool IsClock => Sensor.StartsWith("freq", StringComparison.Ordinal);
 
-    /// <returns>Null when the file is none of a sensor's.</returns>
+    /// <returns>Null if the file does not belong to a sensor.</returns>
     public static SensorValue? Parse(string file)
     {
         var digits = file.AsSpan().IndexOfAnyInRange('0', '9');

@@ -2,7 +2,8 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the kernel's own memory is used for, from <c>/proc/slabinfo</c>. Only root may read it.</summary>
+/// <summary>Collects the kernel's slab allocator statistics from <c>/proc/slabinfo</c>, which only root may
+/// read.</summary>
 internal sealed class SlabinfoCollector(HostPaths host) : ICollector
 {
     // Columns of the file in their order.
@@ -21,7 +22,7 @@ internal sealed class SlabinfoCollector(HostPaths host) : ICollector
     {
         if (!files.TryReadLines($"{host.Proc}/slabinfo", out var lines)) return false;
         lines.TryTakeLine(out _);
-        lines.TryTakeLine(out _); // the version, and names of the columns
+        lines.TryTakeLine(out _); // skips the version and header lines
         while (lines.TryTakeLine(out var line))
         {
             var slab = files.ToText(line.Take());

@@ -19,7 +19,7 @@ internal sealed class SockstatCollector(HostPaths host) : ICollector
         return isThere;
     }
 
-    /// <summary>Lines such as <c>TCP: inuse 5 orphan 0 mem 1</c>.</summary>
+    /// <summary>Parses lines such as <c>TCP: inuse 5 orphan 0 mem 1</c>.</summary>
     private void Add(TextFields lines, HostFiles files, FamilyPage page)
     {
         while (lines.TryTakeLine(out var line))

@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How often each CPU ran deferred work of the kernel, from <c>/proc/softirqs</c>.</summary>
+/// <summary>Collects softirq counts by CPU from <c>/proc/softirqs</c>.</summary>
 internal sealed class SoftirqsCollector(HostPaths host) : ICollector
 {
     private static readonly Family Calls = Family.Counter("node_softirqs_functions_total", "Softirq counts per CPU.");
@@ -11,7 +11,7 @@ internal sealed class SoftirqsCollector(HostPaths host) : ICollector
     public bool Collect(HostFiles files, FamilyPage page)
     {
         if (!files.TryReadLines($"{host.Proc}/softirqs", out var lines)) return false;
-        lines.TryTakeLine(out _); // names of the CPUs
+        lines.TryTakeLine(out _); // skips the header line
         while (lines.TryTakeLine(out var line))
         {
             var type = files.ToText(line.TakeUntil((byte)':').Trim((byte)' '));

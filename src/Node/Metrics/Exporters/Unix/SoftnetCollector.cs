@@ -3,12 +3,12 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What each CPU did with packets that came in, from <c>/proc/net/softnet_stat</c>.</summary>
+/// <summary>Collects each CPU's packet processing statistics from <c>/proc/net/softnet_stat</c>.</summary>
 internal sealed class SoftnetCollector(HostPaths host) : ICollector
 {
     private const int CpuColumn = 12;
 
-    // Columns of the file in their order; null for what is not shown.
+    // The file's columns in order. Null marks a column that is not exported.
     private static readonly Family?[] Columns =
     [
         Family.Counter("node_softnet_processed_total", "Number of processed packets"),
@@ -30,7 +30,7 @@ internal sealed class SoftnetCollector(HostPaths host) : ICollector
         if (!files.TryReadLines($"{host.Net}/softnet_stat", out var lines)) return false;
         for (var number = 0; lines.TryTakeLine(out var line); number++)
         {
-            // Older kernels have fewer columns, 9 at least, and lines of CPUs that run only.
+            // Older kernels have as few as 9 columns, and no CPU number. Only online CPUs have a line.
             var count = 0;
             while (count <= CpuColumn && !line.Rest.Trim((byte)' ').IsEmpty) _values[count++] = line.TakeHexadecimal();
             if (count < 9) throw new InvalidDataException("softnet_stat has a line with fewer than 9 columns");

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the kernel counted since it started, from <c>/proc/stat</c>.</summary>
+/// <summary>Collects system-wide counters, such as context switches and forks, from <c>/proc/stat</c>.</summary>
 internal sealed class StatCollector(HostPaths host) : ICollector
 {
     private static readonly NamedFamilies Families = new(field => field switch

@@ -14,7 +14,7 @@ internal sealed class SwapCollector(HostPaths host) : ICollector
     public bool Collect(HostFiles files, FamilyPage page)
     {
         if (!files.TryReadLines($"{host.Proc}/swaps", out var lines)) return false;
-        lines.TryTakeLine(out _); // names of the columns
+        lines.TryTakeLine(out _); // skips the header line
         while (lines.TryTakeLine(out var line))
         {
             ReadOnlySpan<(string, string)> labels =

@@ -15,7 +15,7 @@ internal sealed class SysctlCollector(HostPaths host, SysctlOptions options) : I
         foreach (var (name, families) in _numbers)
         {
             var values = Read(name, files).Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
-            // Several values are told apart by the names that the option gives, else by a number.
+            // A setting with several values uses the names from the option, or else an index label.
             if (values.Length != families.Length && families.Length > 1)
                 throw new InvalidDataException($"{name} has {values.Length} values but {families.Length} names");
             for (var i = 0; i < values.Length; i++)
@@ -40,7 +40,8 @@ internal sealed class SysctlCollector(HostPaths host, SysctlOptions options) : I
         return page.Count > 0;
     }
 
-    /// <param name="option"><c>vm.swappiness</c>, or <c>fs.file-nr:total,free,max</c>.</param>
+    /// <param name="option">An entry of <c>include</c>, such as <c>vm.swappiness</c> or
+    /// <c>fs.file-nr:total,free,max</c>.</param>
     private static (string Name, Family[] Families) Describe(string option)
     {
         var colon = option.IndexOf(':', StringComparison.Ordinal);

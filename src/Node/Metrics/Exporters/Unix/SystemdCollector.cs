@@ -5,7 +5,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How the units of systemd are, as it says over the system's message bus.</summary>
+/// <summary>Collects the state of systemd's units over D-Bus.</summary>
 internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, TimeProvider time) : ICollector
 {
     private static readonly SearchValues<char> VersionCharacters = SearchValues.Create("0123456789.");
@@ -130,7 +130,7 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
             bus.GetAsync(one.Unit.Path, $"{Service}.{one.Property.Interface}", one.Property.Name, cancel)));
     }
 
-    /// <summary>Reads an array of ten fields a unit.</summary>
+    /// <summary>Parses the response of <c>ListUnits</c>, an array with ten fields for each unit.</summary>
     private static List<Unit> ReadUnits(Message answer, object? state)
     {
         var units = new List<Unit>();
@@ -140,10 +140,10 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
             var name = reader.ReadString();
             reader.ReadString(); // description
             var (isLoaded, active) = (reader.ReadString() == "loaded", reader.ReadString());
-            reader.ReadString(); // a finer state
+            reader.ReadString(); // the substate
             reader.ReadString(); // the unit that it follows
             units.Add(new Unit(name, isLoaded, active, reader.ReadObjectPathAsString()));
-            reader.ReadUInt32(); // a job, its kind and its path
+            reader.ReadUInt32(); // the job's id, type and path
             reader.ReadString();
             reader.ReadObjectPathAsString();
         }
@@ -151,7 +151,7 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
         return units;
     }
 
-    /// <summary>Counts the units, and notes what else is to be asked of each.</summary>
+    /// <summary>Counts the units by state, and lists the properties to query for each.</summary>
     private void Take(List<Unit> units)
     {
         _counts = [.. States.Select(state => units.Count(unit => unit.State == state))];
@@ -161,14 +161,14 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
             .. from unit in _units
             from property in _properties
             where unit.Name.EndsWith(property.Ending, StringComparison.Ordinal)
-            where property != StartTime || unit.State == "active" // else it would be the time of its last start
+            where property != StartTime || unit.State == "active" // others would report their previous start
             select (unit, property),
         ];
     }
 
     private static string TextOf(VariantValue value) => value.Type == VariantValueType.String ? value.GetString() : "";
 
-    /// <returns>Null for what the unit does not count.</returns>
+    /// <returns>Null if the property is not set for the unit.</returns>
     private static double? NumberOf(VariantValue value) => value.Type switch
     {
         VariantValueType.UInt32 => value.GetUInt32(),
@@ -178,11 +178,11 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
 
     private sealed record Unit(string Name, bool IsLoaded, string State, string Path);
 
-    /// <summary>What is asked of each unit of a kind.</summary>
-    /// <param name="Ending">Of the unit's name.</param>
-    /// <param name="Interface">That has the property, without its prefix.</param>
-    /// <param name="Name">The property's.</param>
-    /// <param name="Family">What it is shown as; null for the type of a unit, which is a label.</param>
-    /// <param name="Scale">What a number is multiplied by.</param>
+    /// <summary>A D-Bus property that is queried for each unit of one type.</summary>
+    /// <param name="Ending">The suffix of the unit names that have the property, such as <c>.service</c>.</param>
+    /// <param name="Interface">The D-Bus interface of the property, without its prefix.</param>
+    /// <param name="Name">The property's name.</param>
+    /// <param name="Family">The metric that it is exported as. Null for a unit's type, which becomes a label.</param>
+    /// <param name="Scale">The factor that converts the value to the metric's unit.</param>
     private sealed record UnitProperty(string Ending, string Interface, string Name, Family? Family, double Scale = 1);
 }

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What tape drives did, from <c>/sys/class/scsi_tape</c>.</summary>
+/// <summary>Collects tape drive I/O statistics from <c>/sys/class/scsi_tape</c>.</summary>
 internal sealed class TapestatsCollector(HostPaths host, TapestatsOptions options) : ICollector
 {
     private const double Nanosecond = 1e-9;
@@ -32,7 +32,7 @@ internal sealed class TapestatsCollector(HostPaths host, TapestatsOptions option
         var names = HostFiles.List($"{host.Sys}/class/scsi_tape");
         foreach (var name in names)
         {
-            // A drive has several names, for each way to rewind: nst0, st0a.
+            // A drive has further names for its modes, such as nst0 and st0a. Use only the plain one.
             var isDrive = name.StartsWith("st", StringComparison.Ordinal) && char.IsAsciiDigit(name[^1]);
             if (isDrive && _filter.Takes(name))
                 FileValue.AddAll(Values, $"{host.Sys}/class/scsi_tape/{name}/stats", files, page, ("device", name));

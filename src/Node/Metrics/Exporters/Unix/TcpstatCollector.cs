@@ -5,7 +5,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>How many TCP connections are in each state, from <c>/proc/net/tcp</c> and <c>tcp6</c>.</summary>
 internal sealed class TcpstatCollector(HostPaths host) : ICollector
 {
-    // By the kernel's numbers, which begin with 1.
+    // Indexed by the kernel's state numbers, which start at 1.
     private static readonly string[] States =
     [
         "unknown", "established", "syn_sent", "syn_recv", "fin_wait1", "fin_wait2", "time_wait", "close", "close_wait",
@@ -34,7 +34,7 @@ internal sealed class TcpstatCollector(HostPaths host) : ICollector
 
     private void Count(TextFields lines, ref double sent, ref double received)
     {
-        lines.TryTakeLine(out _); // names of the columns
+        lines.TryTakeLine(out _); // skips the header line
         while (lines.TryTakeLine(out var line))
         {
             line.Skip(3);

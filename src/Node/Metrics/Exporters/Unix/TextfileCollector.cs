@@ -4,8 +4,8 @@ using Weir.Node.Sources.Files.Globbing;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Adds what other programs wrote into files <c>*.prom</c>, in the Prometheus text format. A file with a
-/// mistake is left out, and <c>node_textfile_scrape_error</c> says so.</summary>
+/// <summary>Exports the metrics that other programs write to <c>*.prom</c> files in the Prometheus text format. An
+/// invalid file is skipped, and sets <c>node_textfile_scrape_error</c>.</summary>
 internal sealed class TextfileCollector : ICollector
 {
     private static readonly Family Error = Family.Gauge(
@@ -93,7 +93,7 @@ internal sealed class TextfileCollector : ICollector
         return true;
     }
 
-    /// <summary>Reads <c># HELP name text</c> and <c># TYPE name type</c>; other comments say nothing.</summary>
+    /// <summary>Parses <c># HELP name text</c> and <c># TYPE name type</c>, and ignores other comments.</summary>
     private static void ReadHead(ReadOnlySpan<byte> line, Dictionary<string, Head> heads)
     {
         var rest = new TextFields(line[1..]);
@@ -117,7 +117,8 @@ internal sealed class TextfileCollector : ICollector
         return heads.TryGetValue(name, out var head) && head.Type is "histogram" or "summary" ? name : sample;
     }
 
-    /// <summary>Files that have a family in common share its head.</summary>
+    /// <summary>Returns the family for a metric name. Files with the same metric share one HELP and TYPE
+    /// header.</summary>
     private Family Find(string name, string file, Head head)
     {
         var type = head.Type.Length > 0 ? head.Type : "untyped";

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How hot it is, and how far what cools it is turned up, from <c>/sys/class/thermal</c>.</summary>
+/// <summary>Collects thermal zone temperatures and cooling device states from <c>/sys/class/thermal</c>.</summary>
 internal sealed class ThermalZoneCollector(HostPaths host) : ICollector
 {
     private const string ZonePrefix = "thermal_zone";

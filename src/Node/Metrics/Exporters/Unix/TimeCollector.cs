@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What time it is here, and which clock says so.</summary>
+/// <summary>Collects the system time, the time zone offset and the clock sources.</summary>
 internal sealed class TimeCollector(HostPaths host, TimeProvider time) : ICollector
 {
     private static readonly Family Now = Family.Gauge(

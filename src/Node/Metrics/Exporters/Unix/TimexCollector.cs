@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How the kernel keeps its clock, as adjtimex(2) says.</summary>
+/// <summary>Collects the kernel's clock synchronization state with adjtimex(2).</summary>
 internal sealed class TimexCollector : ICollector
 {
     private const int NotSynchronized = 5; // TIME_ERROR
@@ -54,7 +54,7 @@ internal sealed class TimexCollector : ICollector
     public bool Collect(HostFiles files, FamilyPage page)
     {
         var state = LinuxHost.ReadClock(out var clock);
-        Failure = state < 0 ? Forbidden : null; // by a filter of system calls: no file permission helps
+        Failure = state < 0 ? Forbidden : null; // a system call filter, not a file permission
         if (state < 0) return false;
         var unit = (clock.Status & CountsNanoseconds) != 0 ? Nano : Micro;
         page.Add(SyncStatus, state == NotSynchronized ? 0 : 1);

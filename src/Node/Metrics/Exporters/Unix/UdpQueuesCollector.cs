@@ -21,7 +21,7 @@ internal sealed class UdpQueuesCollector(HostPaths host) : ICollector
     private static void Add(TextFields lines, string version, FamilyPage page)
     {
         var (sent, received) = (0d, 0d);
-        lines.TryTakeLine(out _); // names of the columns
+        lines.TryTakeLine(out _); // skips the header line
         while (lines.TryTakeLine(out var line))
         {
             line.Skip(4);

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the kernel calls itself and the host.</summary>
+/// <summary>Collects the host and kernel names from uname(2).</summary>
 internal sealed class UnameCollector : ICollector
 {
     private static readonly Family Info = Family.Gauge(

@@ -3,11 +3,11 @@ using Weir.Protocol.Prometheus;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Writes the metrics of a host, collector by collector. One that fails is left out and marked; the others are
-/// not touched by it.</summary>
-/// <param name="collectors">By name, in the order in which they are written.</param>
-/// <param name="hasOwn">Whether the page says what this process uses, too.</param>
-/// <param name="time">Measures how long each takes.</param>
+/// <summary>Writes a host's metrics by running each collector. A failed collector is omitted and marked, and does not
+/// affect the others.</summary>
+/// <param name="collectors">The collectors by name, in output order.</param>
+/// <param name="hasOwn">Whether to include the Weir process's own metrics.</param>
+/// <param name="time">The clock that times each collector.</param>
 internal sealed class UnixExporter(
     IReadOnlyList<KeyValuePair<string, ICollector>> collectors, bool hasOwn, TimeProvider time) : IMetricsExporter
 {
@@ -22,10 +22,10 @@ internal sealed class UnixExporter(
     private readonly FamilyPage _scrapes = new();
     private readonly SortedDictionary<string, CollectorFailure> _failures = new(StringComparer.Ordinal);
 
-    /// <summary>Called after each page.</summary>
+    /// <summary>Called after each scrape.</summary>
     public Action? Collected { get; set; }
 
-    /// <summary>Why collectors, or parts of them, were left out of the last page, by name.</summary>
+    /// <summary>Why collectors, or parts of them, were omitted from the last scrape, by collector name.</summary>
     public IReadOnlyDictionary<string, CollectorFailure> Failures
     {
         get
@@ -41,7 +41,7 @@ internal sealed class UnixExporter(
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
     {
-        // A page that was given up left what it had.
+        // A cancelled scrape may have left samples.
         _collected.Clear();
         _scrapes.Clear();
         foreach (var (name, collector) in collectors)

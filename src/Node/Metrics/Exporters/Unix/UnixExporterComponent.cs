@@ -11,7 +11,7 @@ internal sealed class UnixExporterComponent(IComponentHost host, ExporterPages p
     private UnixExporter? _exporter;
     private UnixOptions _options = new();
 
-    /// <summary>What was left out of the last page, and why.</summary>
+    /// <summary>The collectors that failed in the last scrape, with their reasons.</summary>
     public override object? Status => _exporter is { } exporter ? new UnixStatus(exporter.Problems) : null;
 
     /// <inheritdoc/>
@@ -50,5 +50,5 @@ internal sealed class UnixExporterComponent(IComponentHost host, ExporterPages p
     }
 }
 
-/// <param name="Failed">Collectors that failed at the last page, by name, with the reason.</param>
+/// <param name="Failed">The failure reason for each collector that failed in the last scrape.</param>
 internal sealed record UnixStatus(IReadOnlyDictionary<string, string> Failed);

@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the kernel did with pages of memory, from <c>/proc/vmstat</c>.</summary>
+/// <summary>Collects virtual memory statistics from <c>/proc/vmstat</c>.</summary>
 internal sealed class VmstatCollector : ICollector
 {
     private readonly HostPaths _host;

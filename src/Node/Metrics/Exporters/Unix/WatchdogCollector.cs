@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>How the watchdogs that restart a host that hangs are set, from <c>/sys/class/watchdog</c>.</summary>
+/// <summary>Collects the settings and state of watchdog devices from <c>/sys/class/watchdog</c>.</summary>
 internal sealed class WatchdogCollector(HostPaths host) : ICollector
 {
     private static readonly FileValue[] Values =

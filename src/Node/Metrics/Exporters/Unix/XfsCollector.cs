@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What XFS file systems did, from <c>/sys/fs/xfs</c>.</summary>
+/// <summary>Collects XFS statistics from <c>/sys/fs/xfs</c>.</summary>
 internal sealed class XfsCollector(HostPaths host) : ICollector
 {
     // Lines of the file, and their first columns in order.
@@ -93,7 +93,7 @@ internal sealed class XfsCollector(HostPaths host) : ICollector
     {
         foreach (var device in HostFiles.List($"{host.Sys}/fs/xfs"))
         {
-            // Beside the devices stands the folder of all of them together.
+            // The "stats" folder has the totals over all devices.
             if (device == "stats") continue;
             if (!files.TryReadLines($"{host.Sys}/fs/xfs/{device}/stats/stats", out var lines)) continue;
             while (lines.TryTakeLine(out var line))

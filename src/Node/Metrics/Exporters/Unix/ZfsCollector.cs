@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What ZFS counts, from <c>/proc/spl/kstat/zfs</c>.</summary>
+/// <summary>Collects ZFS statistics from <c>/proc/spl/kstat/zfs</c>.</summary>
 internal sealed class ZfsCollector(HostPaths host) : ICollector
 {
     private const string SignedType = "3";
@@ -28,7 +28,7 @@ internal sealed class ZfsCollector(HostPaths host) : ICollector
     {
         var folder = $"{host.Proc}/spl/kstat/zfs";
         if (!Directory.Exists(folder)) return false;
-        // What is there depends on the version of ZFS.
+        // Which files exist depends on the ZFS version.
         for (var i = 0; i < Tables.Length; i++)
         {
             if (files.TryReadLines($"{folder}/{Tables[i].File}", out var lines))
@@ -44,7 +44,7 @@ internal sealed class ZfsCollector(HostPaths host) : ICollector
     private static NamedFamilies Named(string prefix, string file) => new(field => Family.Untyped(
         $"node_zfs_{prefix}_{field.Replace('-', '_')}", $"kstat.zfs.misc.{file}.{field}"));
 
-    /// <summary>Two lines of heads, then a name, a type and a value a line.</summary>
+    /// <summary>Parses a kstat table: two header lines, then a name, a type and a value on each line.</summary>
     private static void AddTable(
         TextFields lines, NamedFamilies families, HostFiles files, FamilyPage page, string pool = "")
     {

@@ -3,7 +3,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>What the pages of each zone of the memory are used for, from <c>/proc/zoneinfo</c>.</summary>
+/// <summary>Collects page statistics for each memory zone from <c>/proc/zoneinfo</c>.</summary>
 internal sealed class ZoneinfoCollector(HostPaths host) : ICollector
 {
     private static readonly NamedFamilies Fields = new(field => field switch
