@@ -74,6 +74,7 @@ public sealed class EntryTests : SinkTrial
 
         await _page.GotoAsync($"{address}#/tail");
         await WriteTraceAsync(_page.Locator(".tail .line"));
+        await Expect(_page.Locator(".tail code").First).ToContainTextAsync("not charged … shop.ChargeException");
         await _page.Locator(".tail").GetByText("150 lines").ClickAsync();
         Assert.Equal(Java, await _page.Locator(".tail pre").TextContentAsync());
     }

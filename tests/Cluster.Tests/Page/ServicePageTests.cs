@@ -165,13 +165,14 @@ public sealed class ServicePageTests : SinkTrial
         await _page.GetByText("Show all entries").ClickAsync();
         await Expect(List.Locator(".origin")).ToHaveTextAsync(["shop/api"]);
 
-        // The row shows the more frequent kind, which is nine minutes older than the other.
+        // The row shows the current kind and its time. The more frequent kind ended nine minutes earlier.
         await PushAsync("blog", 7000, Trace);
         await PushAsync("blog", 590_000, "ERROR no theme");
         await _page.GotoAsync($"{_address}#/flow");
         var row = _page.GetByLabel("Failing services").Locator("li", new() { HasText = "blog/api" });
+        await Expect(row).ToContainTextAsync("no theme");
         var link = row.Locator("small a");
-        var last = await _page.EvaluateAsync<string>($"new Date({_began + 7000}).toTimeString().slice(0, 5)");
+        var last = await _page.EvaluateAsync<string>($"new Date({_began + 590_000}).toTimeString().slice(0, 5)");
         Assert.Contains($" {last}", await link.GetAttributeAsync("title"), StringComparison.Ordinal);
     }
 

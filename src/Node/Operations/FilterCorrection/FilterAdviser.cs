@@ -43,7 +43,11 @@ internal sealed class FilterAdviser(IFilterEvidence evidence)
         }
 
         if (FoundNothing) advice = Combine(advice, await RegexCorrection.CorrectAsync(advice?.Terms ?? terms, queries));
-        return advice ?? await new HiddenFieldCorrection(evidence, queries, FoundNothing).CorrectAsync(terms);
+        advice ??= await new HiddenFieldCorrection(evidence, queries, FoundNothing).CorrectAsync(terms);
+        // Within one service, the name of another would select nothing.
+        if (advice is null && Within.Length == 0 && (FoundNothing || AlwaysChecksNames))
+            advice = await new ServiceCorrection(evidence).CorrectAsync(terms);
+        return advice;
     }
 
     private static FilterAdvice? Combine(FilterAdvice? first, FilterAdvice? next)

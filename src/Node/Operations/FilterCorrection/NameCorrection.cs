@@ -89,6 +89,8 @@ internal sealed class NameCorrection(IFilterEvidence evidence, bool foundNothing
         if (named is not null) return new Correction("a service", FilterTerms.Create("service", named.Name));
         var scoped = _services.FirstOrDefault(service => $"{service.Project}/{service.Name}" == word);
         if (scoped is not null) return SelectService("a service", scoped);
+        if (_services.Any(service => service.Project == word))
+            return new Correction("a project or a namespace", ServiceCorrection.SelectProject(word));
         var labels = _labels ??= foundNothing ? await evidence.ListLabelsAsync() : [];
         var label = Array.Find(Origins, origin => labels.Contains(new KnownLabel(origin, word)));
         if (label is not null) return new Correction($"a value of {label}", FilterTerms.Create(label, word));

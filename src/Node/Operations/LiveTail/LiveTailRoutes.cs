@@ -114,7 +114,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             isLimited: context.Features.Get<TenantScope>() is not null);
         var names = roster.Names;
         var filter = LogFilter.ParseTail(feed.Query);
-        var older = feed.ReadsEntries ? new OlderNodeEntries(filter) : null;
+        var entries = feed.ReadsEntries ? new Entries(new OlderNodeEntries(filter), new LiveExceptions()) : null;
         var identities = new LineIdentities();
         buffer.Write(": lines follow\n\n"u8);
         WriteAbsences(buffer, roster);
@@ -128,7 +128,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             var piece = await feed.TakeAsync(CommentEvery, time, cancel);
             if (piece is null) buffer.Write(": no lines\n\n"u8);
             else if (piece.Refused.Length == 0 || refused.Add(piece.Node))
-                Write(buffer, piece, names.Of(piece.Node), older, identities);
+                Write(buffer, piece, names.Of(piece.Node), entries, identities);
         }
     }
 
@@ -148,11 +148,10 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
     }
 
     private void Write(
-        ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, OlderNodeEntries? older,
-        LineIdentities identities)
+        ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, Entries? entries, LineIdentities identities)
     {
-        foreach (var line in piece.Lines) Add("line", json => Write(json, piece.Node, line, older, identities));
-        if (piece.Lost > 0) older?.Reset();
+        for (var i = 0; i < piece.Lines.Count; i++) Add("line", json => Write(json, piece, i, entries, identities));
+        if (piece.Lost > 0) entries?.Older.Reset();
         if (piece.Lost > 0) Add("lost", json => json.WriteNumber("lines", piece.Lost));
         if (piece.Refused.Length > 0) Add("refused", json => json.WriteString("reason", piece.Refused));
 
@@ -164,9 +163,10 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         });
     }
 
-    /// <param name="older">Null unless the reader wants entries.</param>
-    private void Write(Utf8JsonWriter json, string node, TailLine line, OlderNodeEntries? older, LineIdentities names)
+    /// <param name="entries">Null unless the reader wants entries.</param>
+    private void Write(Utf8JsonWriter json, TailPiece piece, int index, Entries? entries, LineIdentities names)
     {
+        var line = piece.Lines[index];
         json.WriteString("destination", line.Destination);
         json.WriteString("tenant", line.Tenant);
         // As text: JSON's numbers lose nanoseconds.
@@ -185,9 +185,24 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         // Not the bytes themselves: a line may be no UTF-8.
         json.WriteString("line", Encoding.UTF8.GetString(line.Line.Span));
         if (line.Cut > 0) json.WriteNumber("cut_bytes", line.Cut);
-        if (older is null) return;
-        json.WriteString("entry", EntrySource.FormatId(line.Entry != 0 ? line.Entry : older.Add(node, line, stream)));
+        if (entries is null) return;
+        var id = line.Entry != 0 ? line.Entry : entries.Older.Add(piece.Node, line, stream);
+        json.WriteString("entry", EntrySource.FormatId(id));
         if (line.IsContext) json.WriteBoolean("is_context", true);
+
+        var key = new LiveExceptions.Key(piece.Node, line.Destination, line.Tenant, id);
+        entries.Exceptions.Add(key, line.Line.Span);
+        var exception = IsContinued(piece, index) ? null : entries.Exceptions.Find(key);
+        if (exception is not null) json.WriteString("exception", exception);
+    }
+
+    /// <summary>Whether the next line is known to be of the same entry, so that a trace is parsed only once.</summary>
+    private static bool IsContinued(TailPiece piece, int index)
+    {
+        if (index + 1 == piece.Lines.Count) return false;
+        var line = piece.Lines[index];
+        var next = piece.Lines[index + 1];
+        return line.Entry != 0 && next.Entry == line.Entry && next.Destination == line.Destination;
     }
 
     private static void Write(Utf8JsonWriter json, LineIdentity identity)
@@ -211,4 +226,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
 
         buffer.Write("\n\n"u8);
     }
+
+    /// <summary>The state of a tail that reads entries.</summary>
+    private sealed record Entries(OlderNodeEntries Older, LiveExceptions Exceptions);
 }

@@ -11,9 +11,6 @@ namespace Weir.Node.Operations.Search;
 /// <param name="before">The timestamp of the source's previous line, as far as it was fetched.</param>
 internal sealed class JoinedEntry(FleetSource source, FoundLine first, long before)
 {
-    /// <summary>Bytes of an exception's line in an answer.</summary>
-    private const int ExceptionBytesMax = 500;
-
     /// <summary>Its first line as it is stored, whatever the stages of a query have made of it.</summary>
     public FoundLine First => first;
 
@@ -38,21 +35,14 @@ internal sealed class JoinedEntry(FleetSource source, FoundLine first, long befo
     /// <summary>The first line carries the entry's level and exception.</summary>
     public IEnumerable<LineAnswer> Describe(string nodeName)
     {
-        var (id, exception) = (EntrySource.FormatId(Key.Id), FindException());
+        var id = EntrySource.FormatId(Key.Id);
+        var text = string.Join('\n', Lines.Select(one => one.Line.Text));
+        var exception = StackSummary.QuoteException(Encoding.UTF8.GetBytes(text));
         return Lines.Select((one, i) =>
             LineAnswer.Of(i == 0 ? one.Line with { Level = Level } : one.Line, nodeName) with
             {
                 Entry = id, IsContext = !one.IsMatch, Exception = i == 0 ? exception : null,
             });
-    }
-
-    private string? FindException()
-    {
-        var text = string.Join('\n', Lines.Select(one => one.Line.Text));
-        if (!text.Contains('\n')) return null;
-        var exception = Encoding.UTF8.GetBytes(StackSummary.FindException(Encoding.UTF8.GetBytes(text))).AsSpan();
-        return exception.IsEmpty
-            ? null : Encoding.UTF8.GetString(exception[..Math.Min(exception.Length, ExceptionBytesMax)]);
     }
 }
 

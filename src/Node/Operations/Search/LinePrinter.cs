@@ -13,8 +13,8 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>Prints found lines, a line each: time, node, service, what is not delivered yet, and the text.</summary>
-/// <remarks>A terminal also gets the scope, the unit, file or container, and the text without ANSI sequences.
-/// </remarks>
+/// <remarks>A terminal also gets the scope, the replica, the unit, file or container, and the text without ANSI
+/// sequences.</remarks>
 /// <param name="zone">Null: UTC.</param>
 internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo? zone)
 {
@@ -129,6 +129,9 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         var (name, scope) = Identify(line);
         _names.Add(name, scope);
         var service = _names.Format(name, scope);
+        // The replicas of a workload differ in the end of their pod's name.
+        var pod = line.Pod;
+        if (pod is not null && pod != name) service += $" {pod[(pod.LastIndexOf('-') + 1)..]}";
         return string.IsNullOrEmpty(line.Source) || line.Source == name ? service : $"{service} {line.Source}";
     }
 

@@ -15,7 +15,8 @@ namespace Weir.Node.Operations.Search;
 /// <param name="Source">Its container, file or systemd unit; "" when no label names one.</param>
 /// <param name="IsContext">It is shown because it stands near a line that matches.</param>
 /// <param name="Entry">If entries were requested: the same for all lines of an entry.</param>
-/// <param name="Exception">On an entry's first line: the line that names its exception.</param>
+/// <param name="Exception">The line that names the entry's exception. A search has it on the entry's first line, and a
+/// tail on the last line of each part.</param>
 internal sealed record LineAnswer(
     string Timestamp, string Line, IReadOnlyDictionary<string, string> Labels, string Node, string NodeName = "",
     string Tenant = "", string State = "read", string Level = "", string Service = "",

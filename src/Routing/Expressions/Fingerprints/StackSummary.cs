@@ -11,6 +11,9 @@ internal ref struct StackSummary
     /// location.</summary>
     private const int TextLengthMax = 160;
 
+    /// <summary>Bytes of an exception's line in a search result or a tail.</summary>
+    private const int QuoteBytesMax = 500;
+
     private ThrownException _first; // empty until a second exception begins
     private ThrownException _last;
     private ReadOnlySpan<byte> _detail; // the last line with the role TraceRole.Detail
@@ -90,6 +93,13 @@ internal ref struct StackSummary
         using var unwrapped = new UnwrappedEntry(entry);
         var summary = Read(unwrapped.Text);
         return Encoding.UTF8.GetString(summary.Outer.Line.IsEmpty ? summary._detail : summary.Outer.Line);
+    }
+
+    /// <returns>The beginning of the line that <see cref="FindException"/> finds; null if there is none.</returns>
+    public static string? QuoteException(ReadOnlySpan<byte> entry)
+    {
+        var line = Encoding.UTF8.GetBytes(FindException(entry));
+        return line.Length == 0 ? null : Encoding.UTF8.GetString(line, 0, Math.Min(line.Length, QuoteBytesMax));
     }
 
     /// <summary>Whether the given line is the one that names the outer exception.</summary>

@@ -88,8 +88,8 @@ public sealed class ErrorScopeTests : SearchTrial
     }
 
     [Theory]
-    [InlineData(100, "cron.service: d|db: c|my-blog/api /my-blog-api-2: b|shop/api: a")]
-    [InlineData(null, "journal: d|db: c|api: b|api: a")]
+    [InlineData(100, "cart 0 app: f|cart x7k2p app: e|cron.service: d|db: c|my-blog/api /my-blog-api-2: b|shop/api: a")]
+    [InlineData(null, "app: f|app: e|journal: d|db: c|api: b|api: a")]
     public async Task A_terminal_shows_scopes_and_units_and_a_pipe_keeps_its_columns(int? width, string expected)
     {
         var store = OpenStore();
@@ -97,6 +97,8 @@ public sealed class ErrorScopeTests : SearchTrial
         Push(store, Blog, (2, "b"));
         Push(store, """{"service":"db","project":"shop"}""", (3, "c"));
         Push(store, """{"job":"journal","unit":"cron.service"}""", (4, "d"));
+        Push(store, """{"namespace":"prod","pod":"cart-7d9f8b6c5d-x7k2p","container":"app"}""", (5, "e"));
+        Push(store, """{"namespace":"prod","pod":"cart-0","container":"app"}""", (6, "f"));
         await using var rig = await StartAsync(store);
         var client = new AdminClient(rig.Admin.Client, new Screen(Output, width, HasColour: false), Errors);
         var lines = (await client.GetAsync<LinesAnswer>(SearchRoutes.Path, default)).Lines;

@@ -24,6 +24,14 @@ public sealed class FilterAdviserTests
     [InlineData("level:(error OR warn)", "", "level=error|warn")]
     [InlineData("level: error took >= 5", "", "level=error took>=5")]
     [InlineData("took:[5 TO 9]", "", "took>=5 took<=9")]
+    [InlineData("service=webb GET", "", "service=web GET")]
+    [InlineData("service=Web", "", "service=web")]
+    [InlineData("service=shop/wbe", "", "service=shop/web")]
+    [InlineData("service=web-0", "", "service=shop/web")]
+    [InlineData("service=shop", "", "service=shop/*")]
+    [InlineData("service=shpo", "", "service=shop/*")]
+    [InlineData("project=shop", "", "service=shop/*")]
+    [InlineData("shop 500", "", "service=shop/* 500")]
     [InlineData("50[02]", "", """{} |~ "(?i)50[02]" """)]
     public async Task The_corrected_filter_finds_the_line(string typed, string within, string expected)
     {
@@ -113,6 +121,10 @@ public sealed class FilterAdviserTests
     [InlineData("{\"id\":7", "service=web", true)]
     [InlineData(@"sshd[12] `a = b` `a\|b` user=~a\|b error: failed", "", true)]
     [InlineData("web", "service=db", true)]
+    [InlineData("service=web absent", "", true)]
+    [InlineData("service=app absent", "", true)] // not listed, but it has lines
+    [InlineData("service=inventory", "", true)]
+    [InlineData("service=webb", "service=db", true)]
     [InlineData("file or directory a.*b web", "", false)]
     public async Task A_filter_that_may_be_meant_gets_no_advice(string typed, string within, bool foundNothing) =>
         Assert.Null(await AdviseAsync(typed, within, foundNothing));
@@ -146,7 +158,7 @@ public sealed class FilterAdviserTests
         private static readonly LabelSet Stream = new LabelSets().Of(Labels);
 
         public Task<IReadOnlyList<KnownService>> ListServicesAsync() =>
-            Task.FromResult<IReadOnlyList<KnownService>>([new("web", [])]);
+            Task.FromResult<IReadOnlyList<KnownService>>([new("web", ["web-0"], "shop"), new("apps", [])]);
 
         public Task<IReadOnlyList<KnownLabel>> ListLabelsAsync() =>
             Task.FromResult<IReadOnlyList<KnownLabel>>([new("pod", "web-0")]);

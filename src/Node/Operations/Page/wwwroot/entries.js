@@ -25,6 +25,7 @@ export function createJoiner() {
       const continues = entry && (entry.timestamp !== line.timestamp || entry.line !== line.line);
       if (continues) {
         entry.rest.push(line);
+        if (line.exception) entry.exception = line.exception; // a tail learns it only from the later lines
         const rank = levels.indexOf(entry.level);
         if (rank < levels.indexOf('warn') && levels.indexOf(line.level) > rank) entry.level = line.level;
       } else open.set(key, { ...line, rest: [] });

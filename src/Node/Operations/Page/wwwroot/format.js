@@ -39,8 +39,17 @@ export function moment(time) {
 /** The hour that began then. */
 export const hourOf = time => hour.format(new Date(time));
 
-/** With date and milliseconds, for what is compared. */
-export const exactly = time => new Date(time).toISOString().replace('T', ' ').replace('Z', ' UTC');
+/** With date, milliseconds and offset, for what is compared. It is local, like all times in the web UI. */
+export function exactly(time) {
+  const date = new Date(time);
+  const offset = -date.getTimezoneOffset() * 60_000;
+  const local = new Date(date.getTime() + offset).toISOString().replace('T', ' ').replace('Z', ' UTC');
+  return offset === 0 ? local : `${local}${offset > 0 ? '+' : '-'}${new Date(Math.abs(offset)).toJSON().slice(11, 16)}`;
+}
+
+/** A node does not know the reader's time zone, so the notes of a search have their times in UTC. */
+export const withLocalTimes = note =>
+  note.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC/g, (_, date, time) => exactly(`${date}T${time}Z`).slice(0, 16));
 
 /** Nanoseconds since the Unix epoch, as text. */
 export const nanoseconds = text => new Date(Number(text.slice(0, -6)));

@@ -31,9 +31,6 @@ export function nameOf({ service, display_name: name = service, file = '', label
 export const fileAndHostOf = ({ service, file, host, node_name: node }) =>
   (file && service !== 'unknown_service' ? [file.split('/').at(-1), host ?? node].filter(Boolean) : []);
 
-/** @param {import('./screens/logs-model.js').Line} line */
-export const originOf = line => showControls(fileAndHostOf(line).join(' ')) || nameOf(line);
-
 /**
  * Puts lines before others, newest first. A line comes once for each destination, and is one line here.
  * @param fresh oldest first

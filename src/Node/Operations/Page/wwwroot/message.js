@@ -137,7 +137,8 @@ export function Message({ line, frames = [], marks = null, room = singleRow, isE
     () => [...readableRuns(line, marks), ...frames.flatMap(frame => runsOf(`\n${frame.line}`))],
     [line, frames.length, `${marks}`]);
   const text = joinRuns(runs).trimEnd();
-  const spans = excerpt(toggle ? text : text.replaceAll('\n', ' '), marks, room, line.exception);
+  const isFolded = toggle || frames.length > 0 || line.exception;
+  const spans = excerpt(isFolded ? text : text.replaceAll('\n', ' '), marks, room, line.exception);
   const hidden = spans.reduce((left, [start, end]) => left - (end - start), text.length);
   const lines = text.split('\n').length;
   /** @param {MouseEvent} event */

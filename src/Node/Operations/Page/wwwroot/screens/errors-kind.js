@@ -3,7 +3,7 @@ import { removeSequences, showControls } from '../ansi.js';
 import { copyText } from '../field-table.js';
 import { parseJson, parseLogfmt } from '../fields.js';
 import { isLogQl } from '../filter.js';
-import { ago, count, exactly, many, moment, nanoseconds } from '../format.js';
+import { ago, count, exactly, many, moment, nanoseconds, withLocalTimes } from '../format.js';
 import { isNested, textOf } from '../json.js';
 import { marked } from '../message.js';
 import { Empty, Failure, Labels, Waiting, href } from '../parts.js';
@@ -121,6 +121,6 @@ export function ErrorKind({ id, query }) {
       ${data?.errors.length === 0 && html`
         <${Empty} title="No stored entry has this kind">
           Its entries may have left the embedded store, or come from a node that stores no lines.
-          ${' '}${data.basis.notes.join(' ')}<//>`}
+          ${' '}${withLocalTimes(data.basis.notes.join(' '))}<//>`}
     </div>`;
 }

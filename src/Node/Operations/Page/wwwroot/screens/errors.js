@@ -1,6 +1,6 @@
 // The Errors tab of Logs: each kind of error once, with new and growing ones first.
 import { showControls } from '../ansi.js';
-import { ago, count, many, moment } from '../format.js';
+import { ago, count, many, moment, withLocalTimes } from '../format.js';
 import { Empty, Failure, Prose, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { usePrefixes } from '../scopes.js';
@@ -55,7 +55,7 @@ export function Kinds({ label, kinds, query }) {
 function describe({ errors, count: entries, kinds, basis }) {
   const shown = errors.length < kinds ? ` The first ${count(errors.length)} are listed.` : '';
   return [kinds > 0 && `${many(entries, 'error')} of ${many(kinds, 'kind')}.${shown}`, ...basis.notes]
-    .filter(Boolean).join(' ');
+    .filter(Boolean).map(withLocalTimes).join(' ');
 }
 
 /** @param {{ query: URLSearchParams }} props */

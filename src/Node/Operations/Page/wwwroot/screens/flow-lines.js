@@ -2,7 +2,8 @@
 import { follow } from '../api.js';
 import { createJoiner } from '../entries.js';
 import { moment, nanoseconds } from '../format.js';
-import { Message, originOf, prepend, tailOf } from '../lines.js';
+import { Message, prepend, tailOf } from '../lines.js';
+import { Origin, useAmbiguity } from '../origins.js';
 import { html, useEffect, useState } from '../preact.js';
 import { usePrefixes } from '../scopes.js';
 
@@ -62,6 +63,7 @@ export function useLastLines() {
 
 export function LastLines({ lines }) {
   const prefixOf = usePrefixes(lines);
+  const isAmbiguous = useAmbiguity(lines);
   return html`
     <section aria-labelledby="lines">
       <h2 id="lines">Latest lines</h2>
@@ -69,8 +71,8 @@ export function LastLines({ lines }) {
         <ol class="lines">${lines.map(line => html`
           <li key=${line.timestamp + line.line}>
             <time>${moment(nanoseconds(line.timestamp))}</time>
-            <b>${prefixOf(line)}${originOf(line)}</b>
-            <${Message} line=${line} />
+            <${Origin} line=${line} prefix=${prefixOf(line)} showsSource=${Boolean(line.pod) || isAmbiguous(line)} />
+            <${Message} line=${line} frames=${line.rest} />
           </li>`)}</ol>`}
     </section>`;
 }

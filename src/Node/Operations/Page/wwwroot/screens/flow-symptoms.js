@@ -22,9 +22,9 @@ const alertsShown = 3;
 const servicesShown = 10;
 
 /** @type {(service: Service, label: string) => string} */
-function selectService({ name, kinds: [worst] }, label) {
-  const term = termOf(label, worst.service);
-  return name === worst.service ? term : withinScope(term, worst);
+function selectService({ name, kinds: [current] }, label) {
+  const term = termOf(label, current.service);
+  return name === current.service ? term : withinScope(term, current);
 }
 
 /** @param {Service} [service] */
@@ -69,35 +69,36 @@ const AlertRows = ({ title, alerts, link, services = [] }) => alerts.length > 0 
 const shortenTitle = title => showControls(title.replace(/^(?:[a-z]\w*\.)+(?=[A-Z]\w*[: ])/, ''));
 
 /**
- * All lines of a service, from a minute before its worst kind began.
+ * All lines of a service, from a minute before its current kind began.
  * @param {Service} service
  */
 function linkToOnset(service) {
-  const [worst] = service.kinds;
+  const [current] = service.kinds;
   const label = service.name.endsWith('.service') ? 'unit' : 'service';
   return `${href('logs')}?${parametersOf({
-    filter: worst.file ? termOf('filename', worst.file) : selectService(service, label),
-    tenant: service.tenant, since: new Date(worst.began_ms - 60_000).toISOString(), order: 'oldest',
+    filter: current.file ? termOf('filename', current.file) : selectService(service, label),
+    tenant: service.tenant, since: new Date(current.began_ms - 60_000).toISOString(), order: 'oldest',
   })}`;
 }
 
 /** @param {{ service: Service }} props */
 function ServiceRow({ service }) {
-  const [worst, ...others] = service.kinds;
+  const [current, ...others] = service.kinds;
   const unit = others.length > 1 ? ' kinds' : ' kind';
-  const last = worst.last_ms; // beside this kind's title, another kind's time would mislead
+  const last = current.last_ms; // beside this kind's title, another kind's time would mislead
   return html`
     <li>
       <a class="name" href=${linkToErrors(service)} title=${service.tenant && `Tenant ${service.tenant}`}>
         ${showControls(service.name)}</a>
-      <span class="what"><${Change} change=${worst.change} />
-        <a href=${linkToKind(worst, { since: errorRange })} title=${worst.title}>${shortenTitle(worst.title)}</a>
+      <span class="what"><${Change} change=${current.change} />
+        <a href=${linkToKind(current, { since: errorRange })} title=${current.title}>
+          ${shortenTitle(current.title)}</a>
         ${others.length > 0 && html`
           <small class="kinds-more">+${count(others.length)}<span>${unit}</span></small>`}</span>
       <b title=${many(service.count, 'entry', 'entries')}>${count(service.count)}</b>
       <small><a href=${linkToOnset(service)} title=${`Last at ${moment(last)}. Opens its lines from the start`}>
         ${ago(last)}</a></small>
-      <${Place} kind=${worst} /><${AfterDeploy} kind=${worst} />
+      <${Place} kind=${current} /><${AfterDeploy} kind=${current} />
     </li>`;
 }
 

@@ -11,7 +11,7 @@ import { describePlatforms, idOfService, notBack } from './services-table.js';
  * @typedef {import('./alerts.js').Alert} Alert
  * @typedef {import('./errors-model.js').Kind} Kind
  * @typedef {{ data: any, failure: import('../api.js').Refusal | null }} Answer
- * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the worst first
+ * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the current first
  * @typedef {{ alerts: Alert[], findings: Alert[], failing: Service[], others: Service[], doubts: string[],
  *   troubled: import('./services-table.js').Service[], checked: string, running: string,
  *   isLoading: boolean, prefixOf: ReturnType<typeof createPrefixes> }} Symptoms
@@ -26,6 +26,7 @@ const kindsMax = 200;
 const sampledNodesMax = 20; // a larger fleet is sampled only on request, in the Errors tab
 const partsMax = 3;
 const minute = 60_000;
+const pauseMax = 15_000; // milliseconds between two entries of an error that still occurs
 
 /** @type {Record<string, [one: string, several: string]>} by the check, in the order of urgency */
 const phrases = {
@@ -57,12 +58,30 @@ const joinWords = (parts, word) =>
 export const isCritical = alert => alert.labels.severity !== 'warning' && alert.labels.severity !== 'info';
 
 /**
+ * The most frequent of the errors that occurred last. At the start of an outage, a fixed error has more entries.
+ * @param {Kind[]} kinds of one service, the unusual and then the frequent ones first
+ * @param {Set<Kind>} unusual
+ * @param {number} now by the node's clock
+ */
+function findCurrent(kinds, unusual, now) {
+  /** @type {(some: Kind[]) => number} */
+  const findLatest = some => Math.max(...some.map(kind => kind.last_ms));
+  const lastUnusual = findLatest(kinds.filter(kind => unusual.has(kind)));
+  // A known error is not marked as growing until it has many entries.
+  const candidates = kinds.filter(kind =>
+    unusual.has(kind) || (kind.began_ms > lastUnusual && now - kind.last_ms < 5 * minute));
+  const silence = Math.max(0, now - findLatest(candidates));
+  return candidates.find(kind => now - kind.last_ms <= 2 * silence + pauseMax) ?? kinds[0];
+}
+
+/**
  * @param {Kind[]} kinds
  * @param {Set<Kind>} unusual
  * @param {(kind: Kind) => string} prefixOf
+ * @param {number} now by the node's clock
  * @returns {Service[]} the most errors first
  */
-function groupByService(kinds, unusual, prefixOf) {
+function groupByService(kinds, unusual, prefixOf, now) {
   /** @type {Map<string, Service>} */
   const services = new Map();
   const sorted = kinds.toSorted((one, other) =>
@@ -73,6 +92,10 @@ function groupByService(kinds, unusual, prefixOf) {
     if (!services.has(key)) services.set(key, { name, tenant: kind.tenant, count: 0, kinds: [] });
     services.get(key).count += kind.count;
     services.get(key).kinds.push(kind);
+  }
+  for (const service of services.values()) {
+    const current = findCurrent(service.kinds, unusual, now);
+    service.kinds = [current, ...service.kinds.filter(kind => kind !== current)];
   }
   return [...services.values()].sort((one, other) => other.count - one.count);
 }
@@ -175,13 +198,14 @@ export function useSymptoms(problems, listing) {
   const firing = (alerts.data?.alerts ?? [])
     .filter(alert => alert.state === 'firing' && !problems.some(({ code }) => code === alert.name))
     .sort((one, other) => Number(isCritical(other)) - Number(isCritical(one)));
+  const list = sample.data ?? errors.data;
   /** @type {Kind[]} */
-  const kinds = listKinds(sample.data ?? errors.data).filter(kind => !kind.silence && !kind.written_ms);
+  const kinds = listKinds(list).filter(kind => !kind.silence && !kind.written_ms);
   const unusual = new Set(kinds.filter(kind => isSampled(kind) || isUnusual(kind, errors.data)));
   const listed = listing.data?.services ?? [];
   const prefixOf = createPrefixes(kinds, listed);
-  const services = groupByService(kinds, unusual, prefixOf);
-  const failing = services.filter(service => unusual.has(service.kinds[0]));
+  const services = groupByService(kinds, unusual, prefixOf, list?.from_ms + 60 * minute);
+  const failing = services.filter(service => service.kinds.some(kind => unusual.has(kind)));
   const urgencyOf = (/** @type {Alert} */ finding) => Object.keys(phrases).indexOf(finding.check);
   return {
     alerts: firing.filter(alert => !alert.check),

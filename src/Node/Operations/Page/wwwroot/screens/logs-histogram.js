@@ -22,16 +22,17 @@ function countTracesAsErrors({ levels: byLevel, trace_lines: traces }) {
 const ticks = [0, 0.25, 0.5, 0.75, 1];
 
 /**
- * @param {{ counts: import('./logs-model.js').Counts, choose: (since: number, until: number) => void }} props
+ * @param {{ all: import('./logs-counts.js').Fitted, choose: (since: number, until: number) => void }} props
  */
-export function Histogram({ counts, choose }) {
+export function Histogram({ all, choose }) {
+  const counts = all.recent ?? all;
   const [span, setSpan] = useState(/** @type {{ start: number, end: number } | null} */ (null));
   const [isDragging, setDragging] = useState(false);
   const last = counts.buckets - 1;
   const byLevel = countTracesAsErrors(counts);
   const shown = levels.filter(level => byLevel[level]);
   const totals = Array.from({ length: counts.buckets }, (_, at) =>
-    shown.reduce((all, level) => all + byLevel[level][at], 0));
+    shown.reduce((sum, level) => sum + byLevel[level][at], 0));
   const most = Math.max(1, ...totals);
   const [low, high] = span ? [span.start, span.end].map(at => Math.min(at, last)).sort((a, b) => a - b) : [0, last];
   /** @param {number} bucket */
@@ -57,11 +58,15 @@ export function Histogram({ counts, choose }) {
     const end = within((span?.end ?? last) + step);
     setSpan({ start: event.shiftKey ? span?.start ?? last : end, end });
   };
-  const text = `${many(totals.slice(low, high + 1).reduce((all, one) => all + one, 0), 'line')}, ${
+  const text = `${many(totals.slice(low, high + 1).reduce((sum, one) => sum + one, 0), 'line')}, ${
     moment(timeOf(low))} to ${moment(timeOf(high + 1))}`;
   return html`
     <figure class="histogram">
-      <figcaption><span>${text}</span><small>${count(most)} in the highest bar</small></figcaption>
+      <figcaption>
+        <span>${text}${all.older > 0 && html`, and <button type="button" class="link"
+          onClick=${() => choose(all.from_ms, counts.from_ms)}>${many(all.older, 'older line')}</button>`}</span>
+        <small>${count(most)} in the highest bar</small>
+      </figcaption>
       <div class="bars" role="slider" tabindex="0" aria-label="Lines over time; Enter shows those of a bar"
         aria-valuemin="0" aria-valuemax=${last} aria-valuenow=${high} aria-valuetext=${text} onKeyDown=${onKey}
         onPointerDown=${event => {

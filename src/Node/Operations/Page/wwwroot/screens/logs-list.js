@@ -1,10 +1,10 @@
 // The lines that were found. Only the rows that can be seen are drawn, so many thousands cost no more than a few.
-import { showControls } from '../ansi.js';
 import { nanoseconds } from '../format.js';
-import { fileAndHostOf, moodOfLevel, nameOf } from '../lines.js';
+import { moodOfLevel } from '../lines.js';
 import { Message, singleRow } from '../message.js';
-import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
-import { scopeOf, usePrefixes } from '../scopes.js';
+import { Origin, useAmbiguity } from '../origins.js';
+import { html, useEffect, useRef, useState } from '../preact.js';
+import { usePrefixes } from '../scopes.js';
 import { copyRows } from '../selection.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
 import { idOf, indexOf } from './logs-model.js';
@@ -29,53 +29,14 @@ function timeOf(line) {
   return `${time.toDateString() === new Date().toDateString() ? '' : `${day.format(time)} `}${clock.format(time)}`;
 }
 
-/** @param {Line} line */
-const fullNameOf = line => `${scopeOf(line)}/${nameOf(line)}`;
-
-/** @type {(line: Line) => string} the replicas of a workload differ in the end of their pod's name */
-const sourceOf = line => [line.pod?.split('-').at(-1), line.source].filter(Boolean).join(' ');
-
-/**
- * @param {Line[]} lines
- * @returns {Set<string>} the names that are only a job, or have more than one container or file among the lines
- */
-function findAmbiguous(lines) {
-  const [sources, ambiguous] = [new Map(), new Set()];
-  for (const line of lines.filter(one => one.source)) {
-    const name = fullNameOf(line);
-    const source = sourceOf(line);
-    if ((sources.get(name) ?? source) !== source || fileAndHostOf(line).length > 0) ambiguous.add(name);
-    sources.set(name, source);
-  }
-  return ambiguous;
-}
-
-/**
- * A file's name, or the part of a container's name after the service: 2 for shop-api-2.
- * @param {string} source
- * @param {string} name
- */
-function shortenSource(source, name) {
-  if (source.includes('/')) return source.split('/').at(-1);
-  const at = source.lastIndexOf(name);
-  return (at >= 0 && /^[-_.](.+)/.exec(source.slice(at + name.length))?.[1]) || source;
-}
-
 /**
  * @param {{ line: Line, showsNode?: boolean, showsSource?: boolean, prefix?: string, columns?: string[] }
  *   & Parameters<typeof Message>[0]} props
  */
 export function Cells({ line, showsNode, showsSource, prefix = '', columns = [], ...message }) {
-  const [file, host] = fileAndHostOf(line);
-  const name = file ? showControls(file) : nameOf(line);
-  const node = host ?? (showsNode && (line.node_name ?? line.labels.host));
-  const source = line.pod ? sourceOf(line) : shortenSource(line.source ?? '', name);
-  const details = [showsSource && source, node].filter(one => one && one !== name);
   return html`
     <time>${timeOf(line)}</time>
-    <span class="origin"
-      title=${[prefix + nameOf(line), line.pod, line.source, line.node_name].filter(Boolean).join(' · ')}>
-      <b>${!file && prefix}${name}</b>${details.map(detail => html`<span>${showControls(detail)}</span>`)}</span>
+    <${Origin} line=${line} showsNode=${showsNode} showsSource=${showsSource} prefix=${prefix} />
     <span class=${`level ${moodOfLevel(line.level)}`}>${line.level !== 'unknown' && line.level}</span>
     <${ColumnCells} line=${line} names=${columns} />
     <${Message} line=${line} frames=${line.rest} ...${message} />
@@ -96,9 +57,9 @@ export function LineList({
   const [expanded, setExpanded] = useState(/** @type {Line[]} */ ([]));
   const { first, end, top, padding, show, onScroll } = useWindow(box, lines, Boolean(opened));
   const active = indexOf(lines, moved || opened);
-  const ambiguous = useMemo(() => findAmbiguous(lines), [lines]);
+  const isAmbiguous = useAmbiguity(lines);
   const prefixOf = usePrefixes(isOneService ? [] : lines);
-  const isDetailed = showsNode || ambiguous.size > 0 || lines.some(prefixOf);
+  const isDetailed = showsNode || lines.some(isAmbiguous) || lines.some(prefixOf);
   const activeNow = useRef();
   activeNow.current = active;
   /** @type {(line: Line, isOn: boolean) => void} */
@@ -154,7 +115,7 @@ export function LineList({
             class=${first + offset === active ? 'row active' : 'row'} aria-selected=${indexOf([line], opened) === 0}
             aria-posinset=${first + offset + 1} aria-setsize=${lines.length} data-expanded=${expanded.includes(line)}>
             <${Cells} line=${line} marks=${marks} showsNode=${showsNode} columns=${columns.names}
-              showsSource=${ambiguous.has(fullNameOf(line))} prefix=${prefixOf(line)}
+              showsSource=${isAmbiguous(line)} prefix=${prefixOf(line)}
               room=${wraps ? wrappedRoom() : singleRow} isExpanded=${expanded.includes(line)}
               toggle=${() => expand(line, !expanded.includes(line))} />
           </div>`)}

@@ -93,7 +93,8 @@ export function merge(held, fresh, areNewer, most = linesMax) {
   const added = fresh.filter(line => {
     const same = known.get(keyOf(line));
     if (!same) known.set(keyOf(line), line);
-    else if (line.rest?.length > same.rest?.length) Object.assign(same, { rest: line.rest, level: line.level });
+    else if (line.rest?.length > same.rest?.length)
+      Object.assign(same, { rest: line.rest, level: line.level, exception: line.exception });
     return !same;
   });
   // A tail that starts in the middle of an entry takes its remainder for an entry.

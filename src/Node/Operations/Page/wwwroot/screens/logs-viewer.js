@@ -1,6 +1,6 @@
 // The found lines with their controls and the opened line, for the Logs screen and the page of a service.
 import { marksOf } from '../filter.js';
-import { count, many } from '../format.js';
+import { count, many, withLocalTimes } from '../format.js';
 import { Gaps } from '../lines.js';
 import { Empty, Failure } from '../parts.js';
 import { html, useMemo } from '../preact.js';
@@ -46,7 +46,7 @@ export function SearchNotes({ found, counts, failure, advice }) {
     <${Failure} failure=${found.failure ?? failure} />
     <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />
     <${Gaps} gaps=${found.gaps} />
-    ${!isMistaken && searched?.history?.map(text => html`<p class="why" key=${text}>${text}</p>`)}
+    ${!isMistaken && searched?.history?.map(text => html`<p class="why" key=${text}>${withLocalTimes(text)}</p>`)}
     ${searched?.is_host_alone && html`
       <p class="why">Only this host was searched. To search the fleet, use a writer's web UI.</p>`}`;
 }

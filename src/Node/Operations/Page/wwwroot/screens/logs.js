@@ -5,6 +5,7 @@ import { Empty, href } from '../parts.js';
 import { html, useLayoutEffect, useMemo, useState } from '../preact.js';
 import { useAdvice } from './logs-advice.js';
 import { AlertRule } from './logs-alert.js';
+import { readCounts } from './logs-counts.js';
 import { FilterField, useVocabulary } from './logs-filter.js';
 import { Histogram } from './logs-histogram.js';
 import { LabelGroups } from './logs-labels.js';
@@ -66,7 +67,7 @@ export function Logs({ query }) {
   const [turn, setTurn] = useState(0);
   const found = useLines(wanted, { isFollowing, isOldestFirst, turn });
   const { data: counts, failure } = useAnswer(
-    `/api/v1/logs/counts?${parametersOf({ ...wanted, turn })}`, isFollowing ? countFollowedEvery : day);
+    `/api/v1/logs/counts?${parametersOf({ ...wanted, turn })}`, isFollowing ? countFollowedEvery : day, readCounts);
   /** @param {Record<string, string>} change */
   const go = change => {
     location.hash = `${href('logs')}?${parametersOf({ ...Object.fromEntries(query), ...change })}`;
@@ -82,7 +83,7 @@ export function Logs({ query }) {
       <${LogsTabs} query=${query} current="Lines" />
       <${Ask} wanted=${wanted} isFollowing=${isFollowing} go=${go} again=${() => setTurn(turn + 1)} known=${known} />
       <${SearchNotes} found=${found} counts=${counts} failure=${failure} advice=${advice} />
-      ${counts?.lines > 0 ? html`<${Histogram} counts=${counts} choose=${(start, end) =>
+      ${counts?.lines > 0 ? html`<${Histogram} all=${counts} choose=${(start, end) =>
         go({ since: new Date(start).toISOString(), until: new Date(end).toISOString(), follow: '' })} />`
         : !counts && !failure && html`<p class="histogram waiting">Counting …</p>`}
       <div class="results">

@@ -16,6 +16,9 @@ const stopChecks = ['down', 'unit_failed'];
 /** @param {Container} container */
 const keyOf = ({ host, name }) => `${host} ${name}`;
 
+/** @param {number} load */
+const formatLoad = load => `${load.toFixed(1)} %`;
+
 /**
  * The API has the CPU time since a container's start, so a load takes two answers.
  * @param {Container[]} containers
@@ -34,6 +37,25 @@ function useLoads(containers) {
         ? 100 * (now.cpu_seconds - earlier.cpu_seconds) / (now.uptime_seconds - earlier.uptime_seconds) : null];
     }));
   }, [containers]);
+}
+
+/**
+ * The CPU and memory of all running containers together. A sum is left out unless each of its parts is known.
+ * @param {{ service: Service }} props
+ */
+export function Usage({ service }) {
+  const loads = useLoads(service.containers);
+  const running = service.containers.filter(container => container.state === 'running');
+  if (running.length === 0 || running.length < service.running_count) return null;
+  /** @type {(title: string, values: (number | null)[], format: (sum: number) => string) => unknown} */
+  const show = (title, values, format) => values.every(Number.isFinite) && html`
+    <span>${title} <b>${format(values.reduce((sum, value) => sum + value))}</b></span>`;
+  const figures = [
+    show('CPU', running.map(container => loads.get(keyOf(container))), formatLoad),
+    show('Memory', running.map(container => container.memory_bytes), bytes),
+  ].filter(Boolean);
+  return figures.length > 0 && html`
+    <p class="usage" title=${`Of ${many(running.length, 'running container')}. 100 % is one core.`}>${figures}</p>`;
 }
 
 /** @param {Container} container */
@@ -117,7 +139,7 @@ function Instances({ containers, findings }) {
       <b>${showControls(row.name)}</b><small>${showControls(`${row.image} on ${row.host}`)}</small>`, 'name'],
     ['State', row => html`<${ServiceState} ...${row} />`, 'condition'],
     !areUnits && ['Uptime', row => whileUp(row, row.uptime_seconds, duration), 'number'],
-    !areUnits && ['CPU', row => whileUp(row, loads.get(keyOf(row)), load => `${load.toFixed(1)} %`), 'number'],
+    !areUnits && ['CPU', row => whileUp(row, loads.get(keyOf(row)), formatLoad), 'number'],
     !areUnits && ['Memory', row => whileUp(row, row.memory_bytes, bytes), 'number'],
     ['Restarts', row => showKnown(row.restarts, count), 'number'],
     ['Last exit', describeExit, 'exit'],

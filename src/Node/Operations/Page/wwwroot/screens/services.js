@@ -8,7 +8,7 @@ import { html, useState } from '../preact.js';
 import { errorsPathOf } from './errors-model.js';
 import { Kinds } from './errors.js';
 import { parametersOf } from './logs-model.js';
-import { ServiceDetails } from './service-details.js';
+import { ServiceDetails, Usage } from './service-details.js';
 import { LastError, showsLastError } from './service-error.js';
 import { ServiceLog } from './service-log.js';
 import {
@@ -70,6 +70,7 @@ function ServiceHead({ name, service, view, query, note }) {
         ${showControls(service?.name ?? name)}</h1>
       ${service && html`<${ServiceState} ...${service} />`}
       <p class="why">${showControls(note)}</p>
+      ${service && html`<${Usage} service=${service} />`}
       <nav aria-label="Views">
         ${tab('', 'Log')}
         ${tab('errors', html`Errors${service?.errors > 0 && html` <b title="In the last hour">

@@ -3,8 +3,9 @@ import { countCutBytes, textOfEntry } from '../entries.js';
 import { FieldTable } from '../field-table.js';
 import { examples } from '../filter.js';
 import { count, many, moment, nanoseconds } from '../format.js';
-import { Gaps, Message, moodOfLevel, originOf, prepend, useTail } from '../lines.js';
+import { Gaps, Message, moodOfLevel, prepend, useTail } from '../lines.js';
 import { marked } from '../message.js';
+import { Origin, useAmbiguity } from '../origins.js';
 import { Failure, Labels, Title, href } from '../parts.js';
 import { html, useRef, useState } from '../preact.js';
 import { usePrefixes } from '../scopes.js';
@@ -19,15 +20,15 @@ let lastId = 0;
 const whyOf = ({ destination, labels: { filename } }) =>
   `${href('xray')}?${new URLSearchParams({ destination, ...filename && { filename } })}`;
 
-function Line({ line, prefix, cluster, ...filtering }) {
+function Line({ line, origin, cluster, ...filtering }) {
   const [isOpen, setOpen] = useState(false);
   const level = line.level === 'unknown' ? '' : line.level;
   const cutBytes = isOpen ? countCutBytes(line) : 0;
   return html`
     <details class=${`line ${moodOfLevel(level)}`} onToggle=${event => setOpen(event.target.open)}>
       <summary>
-        <time>${moment(nanoseconds(line.timestamp))}</time><b>${prefix}${originOf(line)}</b>
-        <span class="level">${level}</span><${Message} line=${line} />
+        <time>${moment(nanoseconds(line.timestamp))}</time><${Origin} line=${line} ...${origin} />
+        <span class="level">${level}</span><${Message} line=${line} frames=${line.rest} />
         ${line.rest.length > 0 && html`<span class="fold">${many(line.rest.length + 1, 'line')}</span>`}
       </summary>
       ${isOpen && html`
@@ -61,6 +62,10 @@ export function Tail({ query, cluster }) {
   }, { entries: true });
   const shown = held ?? lines;
   const prefixOf = usePrefixes(shown);
+  const isAmbiguous = useAmbiguity(shown);
+  const showsNode = shown.some(line => line.node !== shown[0].node);
+  const describeOrigin = line => (
+    { prefix: prefixOf(line), showsSource: Boolean(line.pod) || isAmbiguous(line), showsNode });
   const heldIds = new Set(shown.map(line => line.id));
   const unseen = lines.filter(line => !heldIds.has(line.id)).length;
   const jump = () => {
@@ -102,6 +107,6 @@ export function Tail({ query, cluster }) {
       <div class="newest"><button type="button" class="primary" onClick=${jump}>
         ↑ ${unseen >= linesMax && 'At least '}${many(unseen, 'new line')}</button></div>`}
     <div class="tail" ref=${list} onCopy=${copyRows}>${shown.map(line => html`
-      <${Line} key=${line.id} line=${line} prefix=${prefixOf(line)} cluster=${cluster}
-        filter=${selector} setFilter=${setFilter} />`)}</div>`;
+      <${Line} key=${line.id} line=${line} cluster=${cluster} filter=${selector} setFilter=${setFilter}
+        origin=${describeOrigin(line)} />`)}</div>`;
 }
