@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>A property is null if the response does not say. Lists for which that makes no difference are read as
-/// empty.</summary>
+/// <summary>The response of <c>/api/v1/alerts</c>. A property that the response omits is null, except for lists where a
+/// missing list means the same as an empty one.</summary>
 /// <param name="Role"><c>standalone</c>, <c>writer</c> or <c>host</c>.</param>
 /// <param name="Evaluator">The name of the node that evaluates; "" while there is none.</param>
 /// <param name="History">Resolved alerts and new errors, the newest first.</param>
@@ -20,7 +20,8 @@ internal sealed record AlertsAnswer(
     /// <summary>The caller sees only the alerts of some tenants, and so no findings.</summary>
     public bool IsLimitedToTenants { get; init; }
 
-    /// <summary>The <c>new</c> rules that are in their first hour.</summary>
+    /// <summary>The <c>new</c> rules that are in their first hour, in which they only learn the existing
+    /// errors.</summary>
     public IReadOnlyList<LearningRule> Learning { get; init => field = value ?? []; } = [];
 
     /// <summary>The nodes whose errors the <c>new</c> rules do not see.</summary>
@@ -56,13 +57,13 @@ internal sealed record AlertsAnswer(
     /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
     public bool WithholdsUnitFindings { get; init; }
 
-    /// <summary>From <see cref="FindingNotes"/>.</summary>
+    /// <summary>The notes from <see cref="FindingNotes"/>, which explain how findings are sent.</summary>
     public IReadOnlyList<string>? NotesOnFindings { get; init; }
 
-    /// <summary>The first parts that the host checks cannot see.</summary>
+    /// <summary>The nodes, mounts and engines that the host checks cannot inspect. The list may be truncated.</summary>
     public IReadOnlyList<UncheckedPart>? Unchecked { get; init; }
 
-    /// <summary>The number of all those parts.</summary>
+    /// <summary>The number of unchecked parts, including those that <see cref="Unchecked"/> omits.</summary>
     public int UncheckedCount { get; init; }
 }
 
@@ -73,25 +74,26 @@ internal sealed record LearningRule(string Name, DateTimeOffset Until);
 
 /// <param name="State"><c>pending</c>, <c>firing</c>, <c>silenced</c>, <c>resolved</c>, or <c>event</c> for a new
 /// error.</param>
-/// <param name="Value">Null for a problem, and if it is not finite.</param>
-/// <param name="Search">The fragment of the web UI's address that searches for its lines.</param>
+/// <param name="Value">Null if the alert is about a problem, or if the value is not finite.</param>
+/// <param name="Search">The URL fragment with which the web UI searches for the alert's lines.</param>
 internal sealed record AlertView(
     string Id, string Name, string State, Dictionary<string, string> Labels, Dictionary<string, string> Annotations,
     double? Value, string Example, string Search, DateTimeOffset Since, DateTimeOffset? ResolvedAt)
 {
-    /// <summary>The host check that it is a finding of; null for other alerts.</summary>
+    /// <summary>The id of the host check that raised this alert; null for other alerts.</summary>
     public string? Check { get; init; }
 
-    /// <summary>It is a finding about a Kubernetes workload.</summary>
+    /// <summary>Whether the alert is a finding about a Kubernetes workload.</summary>
     public bool IsOfWorkload =>
         Check is not null && FindingKind.IsOfWorkload(FindingKind.Find(Check, isCritical: false)?.Check);
 
-    /// <summary>A receiver accepts it. Null in the history, on a host, and from a node of 0.11.0.</summary>
+    /// <summary>Whether a receiver accepts the alert. Null in the history, on a host, and from a node of
+    /// 0.11.0.</summary>
     public bool? HasReceiver { get; init; }
 
     public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Annotations.GetValueOrDefault("remedy"));
 
-    /// <summary>The commands in its remedy that ask this node; null if the node does not list them.</summary>
+    /// <summary>The commands in the alert's remedy that query this node; null if the node does not list them.</summary>
     public IReadOnlyList<string>? Commands { get; init; }
 }
 
@@ -104,5 +106,6 @@ internal sealed record SilenceView(
 internal sealed record UncountedNode(string Name, string Reason);
 
 /// <param name="Error">"" if the receiver has accepted the message.</param>
-/// <param name="Note">How the message got there, unless the evaluator sent it; or a hint for the error.</param>
+/// <param name="Note">How the message was delivered, if the evaluator did not send it directly; or a hint about the
+/// error.</param>
 internal sealed record ReceiverTest(string Receiver, string Error, string? Note = null);

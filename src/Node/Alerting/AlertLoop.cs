@@ -20,11 +20,13 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>What alerting needs of its node. A standalone node, and one that uses RabbitMQ, covers only itself.
-/// </summary>
-/// <param name="Folder">For the state files.</param>
-/// <param name="HasSingleton">Null unless the node is a writer of a fleet.</param>
-/// <param name="IsCutOff">Null unless the node is a host of a fleet.</param>
+/// <summary>The parts of a node that alerting depends on. On a standalone node, or a node that uses RabbitMQ, alerting
+/// covers only that node.</summary>
+/// <param name="Folder">The folder of the state files.</param>
+/// <param name="HasSingleton">Whether this writer runs the cluster singleton. Null unless the node is a writer of a
+/// fleet.</param>
+/// <param name="IsCutOff">Whether this host is cut off from the writers. Null unless the node is a host of a
+/// fleet.</param>
 internal sealed record AlertContext(
     Participation Cluster, NodeDelivery Delivery, string Folder, NodeEvents Events, TimeProvider Time,
     Func<bool>? HasSingleton, Func<bool>? IsCutOff)
@@ -60,7 +62,8 @@ internal sealed class AlertLoop(
     AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication,
     HostCoverage hosts, ReceiverPaths paths, SilenceBackup? backup, CopyAlerts? copies)
 {
-    /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
+    /// <summary>The limit for count reports that wait for the next round. Senders repeat the reports that do not
+    /// fit.</summary>
     private const int InboxBytesMax = 64 << 20;
 
     /// <summary>A new evaluator waits this long for a newer state from the other writers.</summary>
@@ -128,7 +131,7 @@ internal sealed class AlertLoop(
         return rest == TimeSpan.Zero ? RestMin : CommonPeriod.Rest(rest, node.Time);
     }
 
-    /// <summary>Ends this node's term, and hands its last state to the other writers.</summary>
+    /// <summary>Ends this node's term as the evaluator, and sends its last state to the other writers.</summary>
     public async Task StopAsync()
     {
         if (_notifier is not null) await _notifier.DisposeAsync();
@@ -173,7 +176,8 @@ internal sealed class AlertLoop(
         return reports;
     }
 
-    /// <summary>The overview can wait for a slow node, and the rules must not wait with it.</summary>
+    /// <summary>Reads the problems from the cluster overview in the background, so that a slow node does not delay the
+    /// evaluation of rules.</summary>
     /// <returns>Null if there is no new overview.</returns>
     private async Task<IEnumerable<Problem>?> PollProblemsAsync(AlertSettings settings)
     {
@@ -190,7 +194,7 @@ internal sealed class AlertLoop(
         if (_reading is not { IsCompleted: true } read) return null;
         _reading = null;
         var overview = await read;
-        // With RabbitMQ, the overview has the other nodes too.
+        // With RabbitMQ, the overview also includes other nodes, whose problems are filtered out.
         return node.IsWriter ? overview.AllProblems : overview.AllProblems
             .Where(problem => problem.Nodes?.Contains(overview.Node)
                 ?? (problem.Node == overview.Node || (problem.Node.Length == 0 && !node.Delivery.UsesBroker)))

@@ -51,7 +51,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             .Select(id => node.Cluster.Members.Find(id)?.State)
             .FirstOrDefault(one => one?.Alerting?.IsEvaluating == true);
         var state = service.State.List();
-        if (tenants is not null) // such a reader sees nothing about containers
+        if (tenants is not null) // a reader limited to tenants must not see container data
             foreach (var copy in state.Events) copy.Annotations.Remove(HostAlerts.DeployAnnotation);
         var shown = settings.IsConfigured || node.IsWriter ? state
             : node.IsHost ? AlertListing.Empty : state.SelectFindings();
@@ -98,8 +98,8 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             .Select(alert => Describe(alert, state.IsSilenced(alert, now)) with { HasReceiver = hasReceiver(alert) });
     }
 
-    /// <summary>A reader that is limited to tenants sees no settings. A host does not know those of its writers.
-    /// </summary>
+    /// <summary>Adds the notes on findings, except on a host, which does not know the settings of its writers. Removes
+    /// the settings for a reader that is limited to tenants.</summary>
     private static AlertsAnswer Complete(AlertsAnswer answer)
     {
         answer = answer with { NotesOnFindings = [] };
@@ -116,7 +116,8 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             context, results.ConvertAll(result => new ReceiverTest(result.Name, result.Error, result.Note)));
     }
 
-    /// <summary>Takes query parameters, because the history of operator actions records those.</summary>
+    /// <summary>Reads its arguments from query parameters, because the history of operator actions records the
+    /// query.</summary>
     private static Task SilenceAsync(HttpContext context, AlertService service)
     {
         var (query, now) = (context.Request.Query, service.Context.Now);

@@ -18,11 +18,11 @@ internal sealed class AlertService : IAsyncDisposable
     private const string Id = "alerts";
     private const long RereadEveryMs = 9000;
 
-    /// <summary>Reports of many hosts share a round.</summary>
+    /// <summary>The minimum time between rounds, so that the reports of many hosts are handled in one round.</summary>
     private static readonly TimeSpan RoundGapMin = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A source is reviewed every 10 s, so this means that data has stayed unread for a whole period.
-    /// </summary>
+    /// <summary>The lag from which a source counts as behind. A source is reviewed every 10 s, so such a lag means that
+    /// data has stayed unread for a whole period.</summary>
     private static readonly TimeSpan LagMin = TimeSpan.FromSeconds(5);
 
     private readonly Lock _configuring = new();
@@ -81,7 +81,8 @@ internal sealed class AlertService : IAsyncDisposable
         _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
-        // Without a block, nothing else installs the variable's rule before the sources read their first lines.
+        // Without an alerting block, nothing else would install the rule from the environment variable before the
+        // sources read their first lines.
         var hasTopics = Environment.GetEnvironmentVariable(NotifyOn.Variable) is { Length: > 0 };
         if (hasTopics && !node.Delivery.Taps.Counting.IsActive) ReadSettings();
     }
@@ -96,11 +97,13 @@ internal sealed class AlertService : IAsyncDisposable
 
     public AlertSettings Settings => State.Settings;
 
-    /// <summary>Shown beside the components while there is a fault.</summary>
+    /// <summary>The health of alerting and of the host checks, each listed like a component while it has a
+    /// fault.</summary>
     public IEnumerable<ComponentState> Shown => [.. Show(Id, _health.Current), .. Show(HostCoverage.Id, Hosts.Health)];
 
-    /// <param name="block">Null if the configuration has none.</param>
-    /// <param name="pins">It comes from the local file of a managed host, so revisions must not replace it.</param>
+    /// <param name="block">Null if the configuration has no <c>alerting</c> block.</param>
+    /// <param name="pins">True if the block comes from the local file of a managed host, so that revisions must not
+    /// replace it.</param>
     public void Configure(AlertingOptions? block, bool pins = false)
     {
         lock (_configuring)
@@ -120,7 +123,7 @@ internal sealed class AlertService : IAsyncDisposable
         State.NoteReload();
     }
 
-    /// <returns>By id, with those that have ended.</returns>
+    /// <returns>The silences by id, including those that have ended.</returns>
     public IReadOnlyDictionary<string, SilenceRecord> ListSilences() => State.List().Silences;
 
     public List<RunningRule> ListRules() => State.ListRules(Context.ListDestinations());
@@ -153,7 +156,7 @@ internal sealed class AlertService : IAsyncDisposable
                 ? _block with { Rules = [], RuleFiles = [], TenantRules = "" } : _block;
             var counters = State.Configure(new AlertSettings(block, Environment.GetEnvironmentVariable, Settings));
             _readAt = Context.Now;
-            // A node alone needs no order, so it counts from its first line on.
+            // A node outside a fleet orders its own counters directly, so that it counts from its first line.
             if (!Context.IsHost && !Context.IsWriter)
                 _reporter.Follow(Context.Cluster.Self.Id, new CountOrder { Counters = counters });
         }
@@ -196,8 +199,8 @@ internal sealed class AlertService : IAsyncDisposable
         if (!_health.Current.Faults.SequenceEqual(before)) Context.Cluster.Presence.Changed();
     }
 
-    /// <summary>A full disk is a finding that cannot be saved. That is no problem if nobody has asked for findings,
-    /// because the next start finds them again.</summary>
+    /// <summary>Whether the state holds only findings that nobody asked to be notified of. A failure to save them, as
+    /// on a full disk, is then no fault, because the next start finds them again.</summary>
     private bool HasOnlyUnsentFindings()
     {
         if (Settings.HostChecks is not null || Settings.SendsWorkloads || Settings.Rules.Count > 0) return false;
@@ -205,7 +208,8 @@ internal sealed class AlertService : IAsyncDisposable
         return listing.Silences.Count == 0 && listing.Active.All(HostCheckKind.IsFinding);
     }
 
-    /// <summary>The node describes itself regularly, so the sources need no timer of their own.</summary>
+    /// <summary>Returns the alerting part of the node's state. It is called regularly, so it also records which sources
+    /// are behind, without a separate timer.</summary>
     private AlertingState Describe()
     {
         var isCounting = Context.Delivery.Taps.Counting.IsActive;

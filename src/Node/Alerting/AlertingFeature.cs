@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Alerting;
 
 /// <summary>Notifications of problems and of matching lines.</summary>
-/// <param name="getService">Returns null in a trial, which notifies nobody.</param>
+/// <param name="getService">Returns null in a trial run, which sends no notifications.</param>
 internal sealed class AlertingFeature(Func<AlertService?> getService) : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [AlertsCommand.Create()];

@@ -67,11 +67,11 @@ internal static class AlertsCommand
         }
     }
 
-    /// <summary>Leaves out the name, and the tenant of lines that have none.</summary>
+    /// <summary>Formats labels without <c>alertname</c> and without the default tenant.</summary>
     public static string FormatLabels(IEnumerable<KeyValuePair<string, string>> labels) =>
         Format(labels.Where(label => label is not (("alertname", _) or ("tenant", StoreRoutes.DefaultTenant))));
 
-    /// <param name="options">The rest of the query.</param>
+    /// <param name="options">The rest of the URL's query string.</param>
     private static async Task<int> SilenceAsync(
         AdminClient client, string[] arguments, string options, CancellationToken cancel)
     {
@@ -103,7 +103,8 @@ internal static class AlertsCommand
         var command = client.Screen.Suggest("weir alerts");
         var unsilence = command.With("unsilence", made.Id); // scripts read the id as the last word
         client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: {unsilence.Line}");
-        if (made.Matchers.ContainsKey("error_kind")) return ExitCodes.Done; // it folds a known error, without an alert
+        // such a silence also folds a known error that has no alert
+        if (made.Matchers.ContainsKey("error_kind")) return ExitCodes.Done;
         var matchable = answer.Alerts.Concat(answer.History.Where(alert => alert.State == "event"));
         var hasMatch = matchable.Any(alert => made.Matchers.All(matcher =>
             AlertMemory.GetMatched(matcher.Key, alert.Labels, alert.Annotations) == matcher.Value));
@@ -216,8 +217,8 @@ internal static class AlertsCommand
         }
     }
 
-    /// <summary>The table has no remedies, and the one in the notification has stopped working with the reboot.
-    /// </summary>
+    /// <summary>Prints the remedies for units that failed before the last reboot. The table shows no remedies, and the
+    /// remedy in the notification no longer works after a reboot.</summary>
     private static void PrintEarlierFailures(IReadOnlyList<AlertView> alerts, Screen screen)
     {
         var earlier = alerts.Where(alert => alert.State == "firing" && alert.Check == FindingKind.UnitFailed.Id
@@ -252,7 +253,8 @@ internal static class AlertsCommand
         if (more > 0) screen.WriteWrapped($"Not checked: {more} more. See {screen.Suggest("weir alerts --json")}.");
     }
 
-    /// <summary>Scripts search the output for any label, also for the default tenant.</summary>
+    /// <summary>Piped output keeps all labels, including the default tenant, because scripts may search for
+    /// them.</summary>
     private static bool IsPiped(Screen screen) => screen.Width is null;
 
     private static string FormatMatchers(SilenceView silence) => Format(silence.Matchers.Where(matcher =>

@@ -3,12 +3,12 @@ using Weir.Node.HostChecks.Model;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>Says which findings are not sent, and how to get them. The API and <c>weir alerts</c> share these
-/// sentences, in which backticks mark settings. It is pure.</summary>
+/// <summary>Writes the notes that explain which findings are not sent, and how to enable them. The API and <c>weir
+/// alerts</c> share these sentences, in which backticks mark settings. Has no side effects.</summary>
 internal static class FindingNotes
 {
-    /// <param name="advisesEarly">Host findings are mentioned before there is one, unless workloads are checked.
-    /// </param>
+    /// <param name="advisesEarly">Advise about host findings even if there is none yet, unless workloads are
+    /// checked.</param>
     public static IEnumerable<string> List(AlertsAnswer answer, bool advisesEarly)
     {
         var findings = answer.Alerts.Where(alert => alert.Check is not null).ToList();

@@ -29,7 +29,8 @@ internal sealed class FleetReceivers
 
     public ReceiverPaths Paths { get; }
 
-    /// <summary>Sends a test message the way that real ones take, which begins at the evaluator.</summary>
+    /// <summary>Sends a test message along the same path as real notifications, which begins at the
+    /// evaluator.</summary>
     public async Task<List<TestedReceiver>> TestAsync(CancellationToken cancel)
     {
         var evaluator = ListOtherWriters().Find(writer => writer.State.Alerting?.IsEvaluating == true);
@@ -56,7 +57,8 @@ internal sealed class FleetReceivers
         return [.. tested, .. unused];
     }
 
-    /// <summary>For <c>weir cluster check</c>. It sends no message.</summary>
+    /// <summary>Tests the connection to each receiver for <c>weir cluster check</c>, without sending a
+    /// message.</summary>
     public Task<PathResult[]> ConnectAsync(CancellationToken cancel) =>
         Task.WhenAll(_state.Settings.Receivers.Select(async receiver =>
         {

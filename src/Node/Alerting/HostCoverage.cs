@@ -10,10 +10,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>The host checks that a node answers for: those of the fleet on a writer, and otherwise its own.</summary>
+/// <summary>Runs this node's host checks, and judges the reports that the node is responsible for: those of the whole
+/// fleet on a writer, and otherwise its own.</summary>
 internal sealed class HostCoverage
 {
-    /// <summary>Under which the faults of the platforms are shown.</summary>
+    /// <summary>The component id under which the faults of the platforms are shown.</summary>
     public const string Id = "workloads";
 
     /// <summary>A writer judges once a second, and every 11 s with 5,000 hosts.</summary>
@@ -26,7 +27,7 @@ internal sealed class HostCoverage
     private readonly ComponentHealth _health;
     private long _judgedAt, _pauseMs;
 
-    /// <param name="machine">Null if the node does not look at its host.</param>
+    /// <param name="machine">Null if the node does not check its host.</param>
     public HostCoverage(AlertContext node, AlertState state, HostMachine? machine)
     {
         _node = node;
@@ -41,7 +42,7 @@ internal sealed class HostCoverage
         };
     }
 
-    /// <summary>What the node tells the writers.</summary>
+    /// <summary>The host report that this node sends to the writers; empty outside a fleet.</summary>
     public ByteString Report => _node.IsHost || _node.IsWriter ? OwnReport : ByteString.Empty;
 
     public IReadOnlyList<IServicePlatform> Platforms => _checker?.Platforms ?? [];
@@ -58,12 +59,12 @@ internal sealed class HostCoverage
         return child.RunAsync(cancel => _checker.RunAsync(child, listComponents, cancel), RestartPolicy.Forever, stop);
     }
 
-    /// <summary>Updates the findings. A standalone node does that even if it evaluates nothing else.</summary>
+    /// <summary>Updates the findings. A standalone node does this even if it evaluates no rules.</summary>
     public void Judge()
     {
         if ((_node.IsHost || _node.IsWriter) && !_state.IsEvaluating) return;
         if (_node.IsWriter && Math.Abs(_node.Now - _judgedAt) < _pauseMs) return;
-        // The writers judge a host. It must not repeat their messages while it is cut off.
+        // The writers judge a host's report. A host that is cut off must not duplicate their notifications.
         var nodes = _node.IsHost ? [] : ListNodes();
         _judgedAt = _node.Now;
         _pauseMs = PauseMsMin + PauseMsPerNode * nodes.Count;
@@ -76,7 +77,7 @@ internal sealed class HostCoverage
     public HashSet<PlatformKind> ListCheckedPlatforms() =>
         _node.IsHost ? [] : [.. ListNodes().SelectMany(node => node.Report.CheckedPlatforms)];
 
-    /// <returns>What the checks cannot see, by node.</returns>
+    /// <returns>The nodes, mounts and engines that the checks cannot inspect.</returns>
     public List<UncheckedPart> ListUnchecked()
     {
         var silent = _node.IsWriter ? ListSilent(Roster.Read(_node.Cluster.Members)) : [];

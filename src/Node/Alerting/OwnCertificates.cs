@@ -8,11 +8,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>Adds a note to each component whose <c>cert_file</c> or <c>cert_pem</c> expires soon. It finds them through
-/// the schema, so it covers clients and listeners alike. Any thread.</summary>
+/// <summary>Adds a note to each component whose <c>cert_file</c> or <c>cert_pem</c> expires soon. It finds certificates
+/// through the options' schema, so it covers both clients and listeners. Thread-safe.</summary>
 internal sealed class OwnCertificates(TimeProvider time)
 {
-    /// <summary>For one component. A tenants file can name many more.</summary>
+    /// <summary>The limit on certificates checked for one component. A tenants file can name many more.</summary>
     private const int CertificatesMax = 1000;
 
     private static readonly TimeSpan ReadEvery = TimeSpan.FromMinutes(1);
@@ -20,7 +20,7 @@ internal sealed class OwnCertificates(TimeProvider time)
 
     private readonly Lock _gate = new();
 
-    /// <summary>By component id. Each pass replaces it.</summary>
+    /// <summary>The results by component id. Each pass replaces the whole dictionary.</summary>
     private volatile Dictionary<string, Reading> _readings = [];
 
     /// <summary>The latest pass over the files. Nothing in a node waits for it, because a mount can hang.</summary>

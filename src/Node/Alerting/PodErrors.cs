@@ -4,10 +4,10 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>Gives the readings about crashed pods their last error. The watcher has no lines of pods, so the evaluator
-/// asks the agent of each pod's node, once for each crash. One caller at a time.</summary>
+/// <summary>Adds the last error line to the readings about crashed pods. The Kubernetes watcher has no pod logs, so the
+/// evaluator asks the agent on the pod's node, once for each crash. Not thread-safe.</summary>
 /// <param name="ask">Sends a request to the node with that id, and returns its answer or null.</param>
-/// <param name="answered">Is called when a reading has become complete.</param>
+/// <param name="answered">Called when the search for a reading's error has finished.</param>
 internal sealed class PodErrors(
     Func<string, Request, CancellationToken, Task<ContainerTrace?>> ask, Action answered, TimeProvider time)
 {
@@ -16,7 +16,8 @@ internal sealed class PodErrors(
 
     private Dictionary<string, Search> _searches = [];
 
-    /// <summary>A reading is unknown until its first search has ended.</summary>
+    /// <summary>Adds the errors to the nodes' readings. A reading is marked as unknown until its first search has
+    /// ended.</summary>
     public void AddTo(List<CheckedNode> nodes)
     {
         var before = _searches;
@@ -26,7 +27,7 @@ internal sealed class PodErrors(
             var readings = watcher.Report.Clusters.SelectMany(cluster => cluster.Readings);
             foreach (var reading in readings.Where(reading => reading.LastAt > 0 && reading.Workload is not null))
             {
-                // The trouble of a new pod has another beginning, and waits for its own error.
+                // The failure of a new pod has a different start time, and therefore waits for its own error.
                 var key = $"{watcher.Id}/{reading.Check}/{reading.Project}/{reading.Subject}/{reading.FirstAt}";
                 var search = before.GetValueOrDefault(key);
                 if (search is null || (search.CrashedAt != reading.LastAt && search.Trace.IsCompleted))

@@ -12,16 +12,16 @@ internal sealed record RulesAnswer(IReadOnlyList<RuleView> Rules, IReadOnlyList<
 /// <param name="State"><c>firing</c>, <c>pending</c> or <c>inactive</c>. For a <c>new</c> rule, <c>learning</c> or
 /// <c>watching</c>.</param>
 /// <param name="Condition">The expression, or the short form in words.</param>
-/// <param name="File">"" for the short form.</param>
-/// <param name="Tenants">Empty for each tenant.</param>
-/// <param name="Receivers">Those that can match its alerts.</param>
-/// <param name="IsKept">Its file is invalid or missing, and its last valid form runs.</param>
+/// <param name="File">The path of the rule file; "" for a rule in the short form.</param>
+/// <param name="Tenants">Empty if the rule applies to every tenant.</param>
+/// <param name="Receivers">The receivers that can match the rule's alerts.</param>
+/// <param name="IsKept">The rule's file is invalid or missing, so its last valid form runs.</param>
 internal sealed record RuleView(
     string Id, string Name, string State, string Condition, double ForSeconds, string File,
     IReadOnlyList<string> Tenants, IReadOnlyList<RuleValue> Values, IReadOnlyList<string> Receivers, bool IsKept)
 {
-    /// <summary>It announces new errors. Its values are the kinds that it remembers, and its series are services.
-    /// </summary>
+    /// <summary>Whether the rule announces new errors. Its values are then the numbers of remembered kinds, and its
+    /// series are services.</summary>
     public bool IsNew { get; init; }
 
     public DateTimeOffset? LearningUntil { get; init; }

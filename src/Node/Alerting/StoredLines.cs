@@ -13,7 +13,7 @@ namespace Weir.Node.Alerting;
 /// <param name="search">Takes a filter and the first nanosecond, and returns one page, oldest first.</param>
 internal sealed class StoredLines(Func<string, long, Task<LinesAnswer>> search)
 {
-    /// <summary>Of one rule. Each passes through the API as JSON.</summary>
+    /// <summary>The limit on lines read for one rule. Each line passes through the API as JSON.</summary>
     public const int LinesMax = 2_000_000;
 
     private readonly LabelSets _labels = new();
@@ -21,8 +21,8 @@ internal sealed class StoredLines(Func<string, long, Task<LinesAnswer>> search)
     /// <summary>Why lines are missing from the result.</summary>
     public HashSet<string> Gaps { get; } = [];
 
-    /// <summary>Keeps the selector and the line filters before the first stage. The stages run in the replay, which
-    /// needs the lines unchanged.</summary>
+    /// <summary>Creates the search filter for a counter: its selector and the line filters before the first stage. The
+    /// stages run in the replay, which needs the lines unchanged.</summary>
     public static string CreateFilter(LineCounter counter)
     {
         var text = counter.Spec.Text;

@@ -82,7 +82,7 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
         return isInvalid ? ExitCodes.Failed : _isIncomplete ? ExitCodes.Undecided : ExitCodes.Done;
     }
 
-    /// <returns>Null after printing the errors.</returns>
+    /// <returns>Null if the configuration is invalid; its errors have then been printed.</returns>
     private AlertingOptions? ReadOptions(string path)
     {
         if (!path.EndsWith(".alloy", StringComparison.Ordinal)) return new AlertingOptions { RuleFiles = [path] };
@@ -93,7 +93,7 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
                 ?? new AlertingOptions();
     }
 
-    /// <summary>Before the oldest stored line, every service would seem absent.</summary>
+    /// <summary>Moves the start to the oldest stored line, because before it every service would seem absent.</summary>
     /// <returns>False if there is no line.</returns>
     private async Task<bool> FindStartAsync()
     {

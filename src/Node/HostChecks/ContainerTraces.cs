@@ -8,20 +8,23 @@ using Weir.Routing.Delivery;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Adds to the readings of containers where their lines are, and the line to quote. One caller at a time.
-/// </summary>
-/// <param name="store">Null if there is none, or if it can have containers of the same name from other hosts.</param>
+/// <summary>Adds two things to the readings about containers: a search filter for their lines, and an error line to
+/// quote. Not thread-safe.</summary>
+/// <param name="store">Null if there is no store, or if it can hold containers of the same name from other
+/// hosts.</param>
 /// <param name="coverage">Null without a store.</param>
 internal sealed class ContainerTraces(
     NodeDelivery delivery, ILineStore? store, StoreCoverage? coverage, TimeProvider time) : INodeService
 {
-    /// <summary>For one incident. Its lines can be late, as in a multiline stage.</summary>
+    /// <summary>The number of searches for one incident. Its lines can arrive late, for example from a multiline
+    /// stage.</summary>
     private const int SearchesMax = 3;
 
     /// <summary>A report waits at most this long for all its searches.</summary>
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The node's other requests wait meanwhile.</summary>
+    /// <summary>The time limit for answering a request. It is short, because the node's other requests wait
+    /// meanwhile.</summary>
     private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromSeconds(2);
 
     private Dictionary<string, Known> _known = [];
@@ -62,7 +65,7 @@ internal sealed class ContainerTraces(
             return;
         }
 
-        // On a thread of its own: those of the pool are for delivery.
+        // Uses a dedicated thread, to leave the thread pool free for delivery.
         await Task.Factory.StartNew(
             () => Describe(readings, isStored: feed is { IsIdle: false, IsBypassed: false }), CancellationToken.None,
             TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -124,7 +127,8 @@ internal sealed class ContainerTraces(
 
         public ContainerTrace CreateTrace() => new() { Filter = Filter ?? "", Error = Quote?.Text ?? "" };
 
-        /// <summary>A new incident keeps the quote only if that is of its own run.</summary>
+        /// <summary>Follows a new reading. A new incident keeps the previous quote only if the quote is from the
+        /// incident's own run.</summary>
         public Known Update(HostReading reading)
         {
             if (reading.Container != Incident.Container) return new Known(reading);

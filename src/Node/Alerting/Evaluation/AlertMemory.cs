@@ -12,7 +12,7 @@ internal enum Urgency : byte { None, Soon, Now }
 /// <see cref="Evaluator"/> have a reference to it.</summary>
 internal sealed class AlertMemory
 {
-    /// <param name="snapshot">Becomes a part of the memory.</param>
+    /// <param name="snapshot">The memory takes ownership of the snapshot, and modifies it.</param>
     public AlertMemory(AlertSnapshot snapshot)
     {
         Snapshot = snapshot;
@@ -22,24 +22,26 @@ internal sealed class AlertMemory
         Incidents.AssignIds(snapshot);
     }
 
-    /// <summary>Without its counts.</summary>
+    /// <summary>The stored state without the counts, which are in <see cref="Counts"/>.</summary>
     public AlertSnapshot Snapshot { get; }
 
     public CountTable Counts { get; }
 
-    /// <summary>It outlives the snapshot, which a writer replaces with each copy from the evaluator.</summary>
+    /// <summary>The known kinds of errors. They outlive the snapshot, which a writer replaces with each copy from the
+    /// evaluator.</summary>
     public KindMemory Kinds { get; init; } = new();
 
     public Urgency Changes { get; set; }
 
-    /// <summary>When an evaluator saved it last.</summary>
+    /// <summary>When an evaluator last saved the snapshot.</summary>
     public long SavedAt => Snapshot.SavedAt - Snapshot.SavedAheadMs;
 
     /// <inheritdoc cref="LogDestinations.DefaultTenant"/>
-    /// <remarks>As of the last round. It is not saved.</remarks>
+    /// <summary>The default tenant as of the last round. It is not saved.</summary>
     public string DefaultTenant { get; set; } = "";
 
-    /// <summary>Some lines name the tenant <c>fake</c>, so it is a real one. It is not saved.</summary>
+    /// <summary>Whether some lines explicitly name the tenant <c>fake</c>, which makes it a real tenant. It is not
+    /// saved.</summary>
     public bool HasTenantNamedFake { get; set; }
 
     /// <summary>Whether the nodes have sent lines of more than one tenant. Lines from before there was a default tenant
@@ -49,14 +51,15 @@ internal sealed class AlertMemory
         .Select(tenant => tenant == StoreRoutes.DefaultTenant && !HasTenantNamedFake ? DefaultTenant : tenant)
         .Distinct().Skip(1).Any();
 
-    /// <summary>The same by the reports of the host checks, which need no rule. It is not saved.</summary>
+    /// <summary>Like <see cref="HasSeveralTenants"/>, but derived from the reports of the host checks, which need no
+    /// rule. It is not saved.</summary>
     public bool HostsHaveSeveralTenants { get; set; }
 
     public static bool Mutes(SilenceRecord silence, AlertRecord alert, long now) => silence.EndsAt > now
         && silence.Matchers.All(matcher => GetMatched(matcher.Key, alert.Labels, alert.Annotations) == matcher.Value
             || ErrorEvents.IsShownWith(alert, matcher.Key, matcher.Value));
 
-    /// <returns>The value of an alert with which a silence's matcher of this name is compared.</returns>
+    /// <returns>The alert's value that a silence's matcher of this name is compared with.</returns>
     public static string GetMatched(
         string name, IReadOnlyDictionary<string, string> labels, IReadOnlyDictionary<string, string> annotations)
     {
@@ -83,8 +86,8 @@ internal sealed class AlertMemory
         return bytes;
     }
 
-    /// <summary>Follows a step of the clock, so that everything keeps its age. A silence keeps the time of day at which
-    /// it ends.</summary>
+    /// <summary>Shifts the stored times after a clock step, so that everything keeps its age. A silence keeps its
+    /// wall-clock end time.</summary>
     public void Shift(long stepMs)
     {
         if (Snapshot.SavedAt > 0) Snapshot.SavedAheadMs -= stepMs;

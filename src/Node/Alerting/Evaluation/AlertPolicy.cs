@@ -2,22 +2,25 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>A condition that holds now or, by late counts, has held.</summary>
+/// <summary>An alert condition that holds now, or that late counts show to have held earlier.</summary>
 /// <param name="Label">Fills in an alert's labels.</param>
 internal sealed record Condition(string Key, Action<AlertRecord> Label)
 {
-    /// <summary>Fills in the rest. It runs only within the limits.</summary>
+    /// <summary>Fills in the alert's other fields. It is not called for conditions beyond the limits on
+    /// alerts.</summary>
     public Action<AlertRecord>? Annotate { get; init; }
 
-    /// <summary>Since when it has held, if late counts tell; otherwise 0.</summary>
+    /// <summary>When the condition began to hold, if late counts show that; otherwise 0.</summary>
     public long Since { get; init; }
 
-    /// <summary>It held for its pending time while counts were missing, and nobody has heard of that.</summary>
+    /// <summary>The condition held for its whole pending time while counts were missing, and no alert has reported
+    /// it.</summary>
     public bool IsLate { get; init; }
 }
 
 /// <summary>How the conditions of one rule and tenant, or of one problem code, become alerts.</summary>
-/// <param name="CommonLabels">Those that an overflow alert keeps, besides the ones that route it.</param>
+/// <param name="CommonLabels">The labels that an overflow alert keeps, in addition to those that route it to
+/// receivers.</param>
 internal sealed record AlertPolicy(
     string Rule, string Name, string Tenant, TimeSpan For, TimeSpan KeepFiringFor, IEnumerable<string> CommonLabels)
 {
@@ -30,10 +33,10 @@ internal sealed record AlertPolicy(
     /// <summary>True while an alert's condition may have vanished because of missing data.</summary>
     public Func<AlertRecord, bool> IsHeld { get; init; } = _ => false;
 
-    /// <summary>Whether a held alert's condition is back because the missing data is. If not, that is a new incident.
-    /// </summary>
+    /// <summary>Whether a held alert's condition holds again only because the missing data has returned. Otherwise, it
+    /// is a new incident.</summary>
     public Func<AlertRecord, bool> IsResumed { get; init; } = _ => true;
 
-    /// <summary>The pending alerts fire with the first one, so that one outage is one message.</summary>
+    /// <summary>All pending alerts fire together with the first one, so that one outage causes one message.</summary>
     public bool FiresTogether { get; init; }
 }

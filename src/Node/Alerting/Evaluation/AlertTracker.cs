@@ -3,10 +3,10 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>The life of an alert, for one round. It is <em>pending</em> while its condition has held for less than
-/// <c>for</c>, and then <em>firing</em>. When the condition ends, it is <em>held</em> while counts are missing, and
-/// then <em>resolved</em>. It is <em>superseded</em> by a new severity or a new incident, and <em>removed</em> with its
-/// rule.</summary>
+/// <summary>Moves alerts through their states during one round. An alert is <em>pending</em> while its condition has
+/// held for less than <c>for</c>, and then <em>firing</em>. When the condition ends, it is <em>held</em> while counts
+/// are missing, and then <em>resolved</em>. It is <em>superseded</em> by a new severity or a new incident, and
+/// <em>removed</em> with its rule.</summary>
 internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiver> receivers, long now)
 {
     public const string NameLabel = "alertname", TenantLabel = "tenant", SeverityLabel = "severity";
@@ -24,15 +24,15 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
 
     public static string GetKey(string rule, string tenant, string condition) => $"{rule}/{tenant}/{condition}";
 
-    /// <summary>The alerts at the start of the round.</summary>
+    /// <summary>Returns the rule's alerts as they were at the start of the round.</summary>
     public IEnumerable<AlertRecord> Find(string rule) => _byRule[rule];
 
-    /// <summary>Whether an alert with this key has fired for a part of that time.</summary>
+    /// <summary>Whether an alert with this key has fired, and was active at some time between start and end.</summary>
     public bool HasCovered(string key, long start, long end) =>
         FindEnded(key).Append(memory.Snapshot.Active.GetValueOrDefault(key))
             .Any(alert => alert?.FiredAt > 0 && alert.ActiveAt <= end && GetEnd(alert) > start);
 
-    /// <returns>False if some conditions have no alert of their own.</returns>
+    /// <returns>False if a limit was exceeded, so that some conditions were merged into overflow alerts.</returns>
     public bool Update(AlertPolicy policy, IEnumerable<Condition> conditions)
     {
         var before = Find(policy.Rule).Where(alert => alert.Tenant == policy.Tenant).ToDictionary(alert => alert.Key);
@@ -71,7 +71,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         End(alert);
     }
 
-    /// <summary>Records since when nobody has reported on a finding.</summary>
+    /// <summary>Records or clears the time since which no node has reported on a finding.</summary>
     public void NoteAway(AlertRecord alert, bool isAway)
     {
         var wasAway = alert.AwayAt > 0;
@@ -128,14 +128,15 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
     private static string GetKey(AlertPolicy policy, Condition condition) =>
         GetKey(policy.Rule, policy.Tenant, condition.Key);
 
-    /// <returns>When the known counts stopped meeting its condition.</returns>
+    /// <returns>When the known counts stopped meeting the alert's condition.</returns>
     private static long GetEnd(AlertRecord alert) => alert.HeldAt > 0 ? alert.HeldAt
         : alert.ResolvedAt > 0 ? alert.ResolvedAt : long.MaxValue;
 
     private IEnumerable<AlertRecord> FindEnded(string key) =>
         (_ended ??= memory.Snapshot.Resolved.ToLookup(alert => alert.Key))[key];
 
-    /// <summary>When the alerts of all tenants reach their limit, each tenant still gets an equal share.</summary>
+    /// <summary>Returns how many more alerts a tenant may have. At the limit for all tenants, each tenant still gets an
+    /// equal share.</summary>
     private int GetRoom(string tenant)
     {
         var share = AlertLimits.AlertsMax / (_counts.Count + (_counts.ContainsKey(tenant) ? 0 : 1));
@@ -148,7 +149,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
     {
         var overflow = OverflowAlerts.Create(
             policy, excess, receivers, key => before.ContainsKey(GetKey(policy.Rule, policy.Tenant, key)));
-        // When an overflow alert without a route gets one, its receivers must not hear that it has resolved.
+        // When an overflow alert gains routing labels, it is renamed, so that its receivers are not notified that it
+        // has resolved.
         var unrouted = GetKey(policy.Rule, policy.Tenant, OverflowAlerts.Key);
         var heir = overflow.Select(one => GetKey(policy, one)).FirstOrDefault(key => !before.ContainsKey(key));
         var isRouted = !overflow.Exists(one => one.Key == OverflowAlerts.Key);
@@ -221,7 +223,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         return alert;
     }
 
-    /// <summary>The condition does not hold.</summary>
+    /// <summary>Handles an alert whose condition no longer holds.</summary>
     private void Clear(AlertPolicy policy, AlertRecord alert)
     {
         alert.RecurredAt = 0;
@@ -243,7 +245,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         memory.NoteChange(alert.FiredAt > 0 ? Urgency.Now : Urgency.Soon);
         if (alert.FiredAt == 0) return;
         var wanting = ListWanting(alert);
-        // A receiver that knows only a predecessor learns of the end. One that has missed the alert learns of it too.
+        // The resolution is owed to receivers that know only a predecessor, and to those that missed the alert.
         alert.Notified.Add(alert.Owed.Except(wanting).Except(alert.Notified).ToList());
         alert.Owed.Clear();
         alert.Owed.Add(wanting.Union(alert.Notified));
@@ -251,7 +253,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         memory.Snapshot.Resolved.Add(alert);
     }
 
-    /// <summary>The old record is the one that ends, because a message with it may be in flight.</summary>
+    /// <summary>Replaces an alert with a copy. The original record is resolved, because a message that refers to it may
+    /// be in flight.</summary>
     /// <returns>The successor, which no receiver knows yet. For a new incident, it is pending.</returns>
     private AlertRecord Supersede(AlertRecord alert, bool isNewIncident)
     {
@@ -264,7 +267,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         successor.Notified.Clear();
         successor.ToldAt.Clear();
 
-        // Only a receiver that identifies alerts by their labels is told that the old labels have resolved.
+        // Only a receiver that identifies alerts by their labels is notified that the old labels have resolved.
         var carried = receivers.Where(receiver => isNewIncident || receiver.Type.IsChat)
             .Select(receiver => receiver.Name).Intersect(alert.Notified.Union(alert.Owed)).ToList();
         var told = alert.Notified.ToList();

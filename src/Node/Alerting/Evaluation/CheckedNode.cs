@@ -7,7 +7,7 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <summary>A node with the current figures of its host checks.</summary>
 internal sealed record CheckedNode(string Id, string Name, bool IsWriter, HostReport Report)
 {
-    /// <returns>Null unless the node is there, and has reported.</returns>
+    /// <returns>Null unless the node is live and has sent a host report.</returns>
     public static CheckedNode? Read(Member member) => member.IsLive && member.State.Alerting is { } alerting
         ? Read(member.Id, member.State.Name, member.IsWriter, alerting.HostReport) : null;
 

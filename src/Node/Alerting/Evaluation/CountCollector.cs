@@ -8,7 +8,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>What one evaluation works with.</summary>
+/// <summary>The rules, destinations and time of one evaluation round.</summary>
 /// <param name="Now">Milliseconds since the epoch.</param>
 internal sealed record EvaluationRound(RuleSet Rules, LogDestinations Destinations, long Now)
 {
@@ -22,12 +22,12 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
     /// <summary>A smaller difference between two clocks can be the time that a message has travelled.</summary>
     private const long SkewMsMin = 5000;
 
-    /// <summary>A timely report is at most this much older than the gap between reports.</summary>
+    /// <summary>A report is on time if its age exceeds the interval between reports by at most this much.</summary>
     private const long TransitMs = 2000;
 
     private bool _hasStarted;
 
-    /// <param name="sentAt">By another node's clock; 0 if it did not say.</param>
+    /// <param name="sentAt">The time by the sender's clock; 0 if the sender did not include it.</param>
     /// <returns>How far this node's clock is ahead.</returns>
     public static long GetSkewMs(long sentAt, long now) =>
         sentAt > 0 && Math.Abs(now - sentAt) >= SkewMsMin ? now - sentAt : 0;
@@ -102,8 +102,9 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
         memory.NoteChange();
     }
 
-    /// <summary>A host is not trusted: it can only add to the groups of its own tenants.</summary>
-    /// <returns>Null if the series does not count.</returns>
+    /// <summary>Resolves the tenant of a reported series. Hosts are not trusted, so they can only add to their own
+    /// tenants.</summary>
+    /// <returns>Null if the series must be ignored.</returns>
     private static string? FindTenant(EvaluationRound round, NodeState sender, CounterSpec spec, CountSeries series)
     {
         var destination = LogDestinations.Resolve(sender, series.Destination);

@@ -12,8 +12,8 @@ namespace Weir.Node.Alerting.Evaluation;
 /// each receiver, and never resolves.</summary>
 internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 {
-    /// <summary>A summary waits until no kind has come for this long, which is longer than an entry stays open.
-    /// </summary>
+    /// <summary>A summary is sent once no new kind has arrived for <c>QuietMs</c>, which is longer than a multi-line
+    /// entry stays open, and at the latest after <c>GatherMsMax</c>.</summary>
     private const long QuietMs = 7000, GatherMsMax = 60_000;
 
     private const long HourMs = TimeSpan.MillisecondsPerHour;
@@ -21,7 +21,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     /// <summary>A link searches from this long before the event, because a line can be read late.</summary>
     private const long LookBackMs = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>Of one summary. A workload has a former name for each of its containers.</summary>
+    /// <summary>The limit on former service names in one summary. A workload has a former name for each of its
+    /// containers.</summary>
     private const int FormerServicesMax = 32;
 
     private readonly KindState _state = memory.Snapshot.Kinds;
@@ -32,14 +33,16 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     public static bool IsGathering(KindState? state) =>
         state?.Budgets.Values.Any(budget => budget.Withheld > 0 && budget.SummaryAt == 0) == true;
 
-    /// <summary>A title is text from a log line, like an example.</summary>
+    /// <summary>Removes the error's title from the summary, because it is text from a log line, like an
+    /// example.</summary>
     public static void HideTitle(AlertRecord copy)
     {
         if (copy.Labels.ContainsKey(RuleLabels.ErrorKind))
             copy.Annotations["summary"] = Describe(GetPath(copy), "");
     }
 
-    /// <summary>A silence can also name an event's service and scope as Weir shows them.</summary>
+    /// <summary>Whether a silence's matcher names the event's service or scope in the form that Weir
+    /// displays.</summary>
     public static bool IsShownWith(AlertRecord alert, string label, string value) => label switch
     {
         RuleLabels.Service => alert.ShownName.Length > 0 && (value == alert.ShownName || value == GetPath(alert)),
@@ -47,8 +50,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         _ => false,
     };
 
-    /// <param name="id">The key of the rule's memory.</param>
-    /// <param name="isRepeat">Another scope has had the kind first.</param>
+    /// <param name="id">The rule's key in <see cref="KindState.Rules"/>.</param>
+    /// <param name="isRepeat">The kind has already occurred in another scope.</param>
     public void Announce(string id, AlertRule rule, ReportedKind kind, bool isNewFamily, bool isRepeat)
     {
         var details = kind.Key.Details;
@@ -59,7 +62,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         var alert = Create(rule, kind, service);
         var budget = GetBudget(id, kind, service);
         Expire(budget);
-        // The 502s of a restart must leave room for the exception that follows it.
+        // Errors with a stack trace have their own budget, so that the 502s of a restart cannot crowd out the exception
+        // that follows.
         var hasTrace = details?.Identity.HasTrace == true;
         var sentAt = hasTrace ? budget.TraceSentAt : budget.SentAt;
         // Likewise, the kinds of known families must leave room for a new family.
@@ -89,7 +93,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     }
 
     /// <summary>Announces the kinds beyond the limit of each service, at most once an hour.</summary>
-    /// <param name="rules">By the key of their memory.</param>
+    /// <param name="rules">The rules, by their key in <see cref="KindState.Rules"/>.</param>
     public void Summarize(IReadOnlyDictionary<string, AlertRule> rules)
     {
         foreach (var (key, budget) in _state.Budgets.ToList())
@@ -111,7 +115,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         }
     }
 
-    /// <summary>Keeps the history and the queue within their limits, because each snapshot has them.</summary>
+    /// <summary>Keeps the history and the queue of events within their limits, because every snapshot contains
+    /// them.</summary>
     public void Trim()
     {
         var events = memory.Snapshot.Events;
@@ -141,7 +146,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 
     private static string GetPath(AlertRecord alert) => new ServiceIdentity(alert.Scope, alert.ShownName).Path;
 
-    /// <summary>An Alertmanager merges alerts with the same labels. The first event gets no scope label.</summary>
+    /// <summary>Adds the scope label to a repeated event, because an Alertmanager merges alerts with the same labels.
+    /// The first event gets no scope label.</summary>
     private static void AddScopeLabel(AlertRecord alert)
     {
         if (alert.Scope.Length > 0) alert.Labels.TryAdd(RuleLabels.Scope, alert.Scope);
@@ -156,7 +162,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     private static bool IsPlain(string value) =>
         value.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/');
 
-    /// <summary>Each scope has its own, so that a flood in staging withholds nothing of production.</summary>
+    /// <summary>Returns the event budget of a service. Each scope has its own, so that a flood in staging does not
+    /// suppress events from production.</summary>
     private KindBudget GetBudget(string id, ReportedKind kind, string service)
     {
         var scope = kind.Key.Scope;
@@ -194,7 +201,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
             || IsInSilencedRow(alert, service, details.Identity.Wording);
     }
 
-    /// <summary>A silence for a base or a former id covers all its kinds.</summary>
+    /// <summary>Whether the alert would be silenced under another error id. A silence for a base id or a former id
+    /// covers all kinds that derive from it.</summary>
     private bool IsSilenced(AlertRecord alert, string errorId)
     {
         var copy = alert.Clone();
@@ -224,7 +232,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         return Create(rule, kind.Tenant, service, shown, RuleLabels.ErrorKind, FormatId(service, fingerprint));
     }
 
-    /// <param name="label">With its value, it tells the event from the others of its service.</param>
+    /// <param name="label">A label that, with its value, distinguishes the event from the other events of its
+    /// service.</param>
     private AlertRecord Create(
         AlertRule rule, string tenant, string service, ServiceIdentity shown, string label, string value)
     {

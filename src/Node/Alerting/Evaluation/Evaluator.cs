@@ -8,12 +8,12 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>What has happened since the last round.</summary>
 /// <param name="Problems">Null if they were not read for this round.</param>
-/// <param name="ReadRoster">Is called only in some rounds.</param>
+/// <param name="ReadRoster">Reads the list of nodes. It is called only in some rounds.</param>
 internal sealed record RoundInput(
     IReadOnlyList<(Member Sender, CountReport Report)> Reports, IEnumerable<Problem>? Problems,
     Func<Roster> ReadRoster)
 {
-    /// <summary>The open alerts of a copy of this writer that is gone.</summary>
+    /// <summary>The open alerts left behind by a duplicate of this writer that has stopped.</summary>
     public IReadOnlyList<AlertRecord> Abandoned { get; init; } = [];
 }
 
@@ -91,11 +91,12 @@ internal sealed class Evaluator
         return new RoundOutput(faults, _nodes.TakeOrders());
     }
 
-    /// <summary>The evaluation then continues or resolves these alerts like its own.</summary>
+    /// <summary>Takes over the alerts of a stopped duplicate writer. The evaluation then continues or resolves them
+    /// like its own.</summary>
     private void Adopt(IReadOnlyList<AlertRecord> abandoned, long now)
     {
         var snapshot = _memory.Snapshot;
-        // This writer ends these at the receivers itself, or has done so since the copy went.
+        // This writer resolves these alerts at the receivers itself, or has done so since the duplicate stopped.
         var own = snapshot.Active.Values.Where(alert => alert.FiredAt > 0)
             .Concat(snapshot.Resolved.Where(alert => now - alert.ResolvedAt <= CopyWatch.ShownFor.TotalMilliseconds))
             .Select(alert => alert.Key).ToHashSet();

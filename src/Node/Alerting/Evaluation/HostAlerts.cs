@@ -6,22 +6,22 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>Turns the readings of host checks into alerts, for one round. The hysteresis is in the alerts, so it
 /// survives the restart of any node. Only a reading, or a settled check without one, resolves an alert.</summary>
-/// <param name="nodes">Those that are there and have reported, by id.</param>
-/// <param name="isExpected">Whether a node that is away will return.</param>
+/// <param name="nodes">The live nodes that have sent a report, by id.</param>
+/// <param name="isExpected">Whether an unreachable node is expected to return.</param>
 internal sealed class HostAlerts(
     AlertMemory memory, AlertSettings settings, Dictionary<string, CheckedNode> nodes, Func<string, bool> isExpected,
     long now)
 {
     public const string DeployAnnotation = "deploy";
 
-    /// <summary>How long the findings of a node that is away are kept, if it is retired and if it is expected.
-    /// </summary>
+    /// <summary>How long the findings of an unreachable node are kept: <c>RetiredMsMax</c> if it is retired, and
+    /// <c>AwayMsMax</c> if it is expected to return.</summary>
     private const long RetiredMsMax = 10 * TimeSpan.MillisecondsPerMinute, AwayMsMax = TimeSpan.MillisecondsPerDay;
 
     /// <summary>The readings of two nodes on one machine can be this far apart.</summary>
     private const long SkewMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>The hysteresis of a check whose result is only good or bad: two looks in a row.</summary>
+    /// <summary>The hysteresis of a pass-or-fail check: it must pass twice in a row.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(50);
 
     private readonly AlertTracker _tracker = new(memory, settings.Receivers, now);
@@ -57,7 +57,8 @@ internal sealed class HostAlerts(
         MentionDeploys();
     }
 
-    /// <summary>Adds to each new error the deploy before it on its node. An image may be another tenant's.</summary>
+    /// <summary>Annotates each new error with the preceding deploy on its node. Skipped if there are several tenants,
+    /// because the image could be another tenant's.</summary>
     private void MentionDeploys()
     {
         var events = memory.Snapshot.Events.Where(alert => now - alert.FiredAt < SkewMsMax
@@ -66,7 +67,7 @@ internal sealed class HostAlerts(
         var byName = nodes.Values.ToLookup(node => node.Name);
         foreach (var alert in events)
         {
-            // Without a scope, a name that two projects use says too little.
+            // Without a scope, a service name that two projects use is ambiguous.
             var service = alert.Labels.GetValueOrDefault(RuleLabels.Service, "").TrimStart('/');
             var own = byName[alert.Node].SelectMany(node => node.Report.Deploys)
                 .Where(deploy => deploy.Container == service || (deploy.Service == service
@@ -93,7 +94,7 @@ internal sealed class HostAlerts(
             .DistinctBy(alert => alert.Resource).ToDictionary(alert => alert.Resource);
         foreach (var measured in findings)
         {
-            // While the owner of a finding is away, another node on its machine measures for it.
+            // While the node that owns a finding is unreachable, another node on its machine measures for it.
             var finding = orphans.TryGetValue(measured.Resource, out var orphan) ? measured.StandIn(orphan) : measured;
             var key = AlertTracker.GetKey(kind.Rule, "", finding.Key);
             var alert = active.GetValueOrDefault(key);
@@ -136,7 +137,7 @@ internal sealed class HostAlerts(
         }
     }
 
-    /// <summary>The removal of a failed container is no recovery.</summary>
+    /// <summary>Marks the alerts whose failed container was removed, because that is not a recovery.</summary>
     private void MarkRemoved(IEnumerable<AlertRecord> ended)
     {
         foreach (var alert in ended)
@@ -146,8 +147,8 @@ internal sealed class HostAlerts(
         }
     }
 
-    /// <summary>A crash loop that follows a failure is no recovery. Only an Alertmanager gets the end of the failure,
-    /// because it would otherwise show both.</summary>
+    /// <summary>Marks a unit's failure as superseded, not recovered, if a crash loop follows it. Only an Alertmanager
+    /// is sent the end of the failure, because it would otherwise show both alerts.</summary>
     private void SupersedeByCrashLoops(IEnumerable<AlertRecord> failures)
     {
         foreach (var alert in failures.Where(alert => alert.ResolvedAt > 0))
@@ -161,7 +162,8 @@ internal sealed class HostAlerts(
         }
     }
 
-    /// <summary>A dead container no longer crashes, runs out of memory or fails checks, which is no recovery.</summary>
+    /// <summary>Whether the alert's service is down. A dead container no longer crashes, runs out of memory or fails
+    /// checks, but it has not recovered.</summary>
     private static bool IsDown(CheckedNode node, AlertRecord alert) => node.Report.Readings.Any(reading =>
         reading.Check == HostCheck.Down && reading.Subject == alert.Labels.GetValueOrDefault("service")
         && reading.Project == alert.Labels.GetValueOrDefault("project", ""));
@@ -178,7 +180,7 @@ internal sealed class HostAlerts(
     private static bool TryClaim(Dictionary<string, string> owners, string resource, string key) =>
         resource.Length == 0 || owners.TryAdd(resource, key) || owners[resource] == key;
 
-    /// <summary>Says why an alert is held, and gives it up if its node stays away.</summary>
+    /// <summary>Annotates a held alert with the reason, and removes the alert if its node stays unreachable.</summary>
     private void Review(AlertRecord alert)
     {
         var isAway = !nodes.ContainsKey(alert.HostId);

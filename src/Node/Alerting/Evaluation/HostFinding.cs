@@ -23,13 +23,15 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     /// <summary>The link to the lines begins this long before the first incident.</summary>
     private const long LeadMs = TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>A disk under load can miss one look.</summary>
+    /// <summary>A mount must hang this long before it is a finding, because a disk under load can miss one
+    /// check.</summary>
     private const int HangSecondsMin = 30;
 
-    /// <summary>A probe's duration varies, so two that are scraped a minute apart can end a little closer.</summary>
+    /// <summary>The share of <c>probe_for</c> that suffices. A probe's duration varies, so two probes that start a
+    /// minute apart can end slightly less than a minute apart.</summary>
     private const double ProbeTolerance = 0.9;
 
-    /// <summary>Of a certificate's lifetime.</summary>
+    /// <summary>An expiring certificate is critical only when less than this share of its lifetime is left.</summary>
     private const double CriticalShareMax = 0.1;
 
     private static readonly TimeSpan CriticalValidity = TimeSpan.FromDays(3);
@@ -40,17 +42,18 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     /// <summary>A writer stores the lines of the hosts.</summary>
     public bool HasCentralStore { get; init; }
 
-    /// <summary>Among the findings of its check.</summary>
+    /// <summary>Identifies the finding among those of the same check.</summary>
     public string Key => $"{node.Id}/{Cut(reading.Project)}/{Subject}";
 
-    /// <summary>Equal for the nodes of one machine that measure the same thing; "" if they cannot.</summary>
+    /// <summary>Identifies the measured object, so that nodes on the same machine get the same value; "" if the finding
+    /// cannot be shared between nodes.</summary>
     public string Resource =>
         node.Report.BootId.Length == 0 || reading.Check is HostCheck.Probe or HostCheck.Certificate ? ""
         : Cut($"{node.Report.BootId}/{(reading.Device.Length > 0 ? reading.Device : $"{reading.Project}/{Subject}")}");
 
     public bool IsUnknown => reading.IsUnknown;
 
-    /// <summary>For a file system; otherwise null.</summary>
+    /// <summary>Describes how full a file system is; null for other checks.</summary>
     public string? Usage => reading.Check switch
     {
         HostCheck.Disk => $"{Percent} full, with {Amount.Bytes(reading.Free)} free",
@@ -103,7 +106,7 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
 
     private string Service => reading.Project.Length > 0 ? $"{Subject} (project {Cut(reading.Project)})" : Subject;
 
-    /// <summary>"" unless a store has the container's lines.</summary>
+    /// <summary>The search filter for the container's lines; "" if no store has them.</summary>
     private string Filter => reading.Trace is { } trace && (trace.IsStored || HasCentralStore) ? Cut(trace.Filter) : "";
 
     private string StoredOn => reading.Trace?.IsStored == true ? node.Name : "";
@@ -207,13 +210,13 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         }
     }
 
-    /// <summary>The same reading, as if the node of this alert had made it.</summary>
+    /// <summary>Returns the same finding as if the alert's node had reported it.</summary>
     public HostFinding StandIn(AlertRecord alert) => new(
         node with { Id = alert.HostId, Name = alert.Labels.GetValueOrDefault("node", node.Name) }, reading, options,
         now) { KeepsExample = KeepsExample, HasCentralStore = HasCentralStore };
 
-    /// <param name="alert">Its alert, if it has one. That lasts until the reading is well below the threshold, unless
-    /// the threshold has been edited.</param>
+    /// <param name="alert">The finding's alert, if any. An alert lasts until the reading is well below the threshold,
+    /// unless the threshold has been edited.</param>
     public bool Holds(AlertRecord? alert)
     {
         var threshold = Threshold;
@@ -226,7 +229,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             || reading.Value >= Math.Max(threshold - ClearPercentBelow, (threshold + 1) / 2);
     }
 
-    /// <param name="before">Its alert, if it has one. The severity never falls, so a recovery is one message.</param>
+    /// <param name="before">The finding's current alert, if any. Its severity never falls, so that a recovery causes
+    /// only one message.</param>
     public Condition CreateCondition(HostCheckKind kind, AlertRecord? before)
     {
         var isCritical = IsCritical || (before is not null && AlertTracker.GetSeverity(before) == "critical");

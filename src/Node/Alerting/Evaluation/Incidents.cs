@@ -5,8 +5,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Gives each alert that has fired an id, and remembers the ids of those that have left the history. A merge
-/// can then tell an alert that a state has never had from one that it has resolved.</summary>
+/// <summary>Gives each alert that has fired an id, and remembers the ids of alerts that have left the history. A merge
+/// can then distinguish an alert that a state never had from one that it has resolved.</summary>
 internal static class Incidents
 {
     /// <returns>The alerts that have fired, the resolved ones first.</returns>
@@ -31,7 +31,8 @@ internal static class Incidents
         }
     }
 
-    /// <summary>Removes all other alerts from a list of the snapshot, and remembers their ids.</summary>
+    /// <summary>Removes the alerts that are not in <paramref name="kept"/> from a list of the snapshot, and remembers
+    /// their ids.</summary>
     public static void Retain(AlertSnapshot snapshot, IList<AlertRecord> list, List<AlertRecord> kept, long now)
     {
         if (kept.Count == list.Count) return;
@@ -52,7 +53,8 @@ internal static class Incidents
         else snapshot.Closed[id] = incident;
     }
 
-    /// <returns>False also if a receiver was told afterwards that the alert still fires.</returns>
+    /// <returns>Whether the incident is recorded as closed, and no receiver was notified afterwards that it still
+    /// fires.</returns>
     public static bool IsClosed(AlertSnapshot snapshot, AlertRecord alert) =>
         snapshot.Closed.TryGetValue(alert.Incident, out var closed) && GetLastTold(alert) <= closed.ToldAt;
 

@@ -3,32 +3,33 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>A service, as one rule knows it. Fingerprints of different versions cannot be compared, so each version
-/// learns by itself.</summary>
+/// <summary>Identifies a service in the memory of one rule. Fingerprints of different versions cannot be compared, so
+/// each version is learned separately.</summary>
 /// <param name="Memory">The key of the rule's <see cref="KindRule"/>.</param>
 /// <param name="Scope">"" in the record of all scopes.</param>
 internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version, string Scope = "")
 {
-    /// <summary>It holds the kinds that differ from their base. They are kept apart, because a writer of 0.5.0 can take
-    /// over, and knows only the bases.</summary>
+    /// <summary>Whether the record holds the kinds that differ from their base kind. They are stored separately,
+    /// because a writer of 0.5.0 can take over, and knows only base kinds.</summary>
     public bool IsOfDetails => Version < 0;
 
     public ServiceKey ToDetails() => this with { Version = -Version };
 
     public ServiceKey ToAllScopes() => this with { Scope = "" };
 
-    /// <summary>A scope has one record for bases and details.</summary>
+    /// <summary>Returns the key of the scope's record, which holds both base kinds and detailed kinds.</summary>
     public ServiceKey ToOwnScope() => this with { Version = Math.Abs(Version) };
 
     public static ServiceKey Of(ServiceKinds record) =>
         new(record.Memory, record.Tenant, record.Service, record.Version, record.Scope);
 }
 
-/// <param name="FirstAt">When any scope first had it. The scopes that appear later inherit it, so 0 makes it known in
-/// all of them.</param>
+/// <param name="FirstAt">When the kind first occurred in any scope. Scopes that appear later inherit the kind, so 0
+/// makes it known in all scopes.</param>
 internal readonly record struct KnownKind(long SeenAt, long FirstAt)
 {
-    /// <summary>A kind that returns after it was forgotten has a new first time.</summary>
+    /// <summary>Combines two records of a kind. A kind that returns after it has expired gets a new
+    /// <c>FirstAt</c>.</summary>
     public KnownKind Merge(KnownKind other)
     {
         if (Math.Abs(SeenAt - other.SeenAt) > AlertLimits.KindMemoryMs) return SeenAt > other.SeenAt ? this : other;
@@ -41,12 +42,12 @@ internal sealed class KnownService
 {
     public bool IsOfScope { get; init; }
 
-    /// <summary>When its first line was read.</summary>
+    /// <summary>When the service's first line was read.</summary>
     public long Since { get; set; } = long.MaxValue;
 
     public long SeenAt { get; set; }
 
-    /// <summary>By fingerprint.</summary>
+    /// <summary>The known kinds of errors, by fingerprint.</summary>
     public Dictionary<ulong, KnownKind> Kinds { get; } = [];
 
     public bool Knows(ulong fingerprint, long now) =>
@@ -54,14 +55,15 @@ internal sealed class KnownService
 }
 
 /// <summary>The kinds of errors that <c>new</c> rules have seen. Copies are merged by union, so their order does not
-/// matter. It is too large for each snapshot, which has only the changes since it was last stored.</summary>
+/// matter. The set is too large for every snapshot, so snapshots carry only the changes since the set was last
+/// stored.</summary>
 internal sealed class KindMemory
 {
     /// <summary>The version of <see cref="StoredKinds"/>.</summary>
     public const int Format = 1;
 
-    /// <summary>A service or tenant at a limit gives up this part of it at a time, so that it is sorted rarely.
-    /// </summary>
+    /// <summary>A service or tenant at its limit evicts one twentieth of its entries at a time, so that sorting is
+    /// rare.</summary>
     private const int EvictedPart = 20;
 
     private readonly Dictionary<ServiceKey, KnownService> _services = [];
@@ -71,7 +73,8 @@ internal sealed class KindMemory
 
     public IReadOnlyDictionary<ServiceKey, KnownService> Services => _services;
 
-    /// <summary>When an evaluator has last moved the changes of its snapshot here; 0 if none has.</summary>
+    /// <summary>When an evaluator last moved the changes from its snapshot into this memory; 0 if that never
+    /// happened.</summary>
     public long Generation { get; set; }
 
     public bool IsUnsaved { get; set; }
@@ -126,8 +129,8 @@ internal sealed class KindMemory
         }
     }
 
-    /// <summary>Removes the old kinds. A service stays, or its first error after a month would only be learned.
-    /// </summary>
+    /// <summary>Removes expired kinds. The service's record stays; otherwise its first error after a month would be
+    /// learned without a notification.</summary>
     public void Expire(long now)
     {
         foreach (var service in _services.Values.Concat(_scopes.Values))
@@ -137,7 +140,7 @@ internal sealed class KindMemory
         }
     }
 
-    /// <summary>Removes the services of all other rules.</summary>
+    /// <summary>Removes the services of all rules except the given ones.</summary>
     public void Keep(ICollection<string> memories)
     {
         var keys = _services.Keys.Concat(_scopes.Keys);
@@ -179,8 +182,8 @@ internal sealed class KindMemory
         CountKinds(service, -oldest.Count);
     }
 
-    /// <summary>Names that come and go, such as those of one-off containers, make room before a service that has
-    /// written for longer than its first hour.</summary>
+    /// <summary>Evicts services of the largest tenant. Short-lived names, such as those of one-off containers, are
+    /// evicted before services that have logged for more than an hour.</summary>
     private void EvictServices(Dictionary<ServiceKey, KnownService> table)
     {
         var largest = table.GroupBy(one => one.Key.Tenant).MaxBy(tenant => tenant.Count())!.ToList();

@@ -52,7 +52,7 @@ internal sealed class KindReplay : IRuleReplay
     public List<AlertRecord> Finish(long toMs)
     {
         Evaluate(toMs, isLast: true);
-        // For the summaries that still wait.
+        // Flushes the pending summaries.
         Evaluate(toMs + TimeSpan.MillisecondsPerHour, isLast: true);
         return _events;
     }

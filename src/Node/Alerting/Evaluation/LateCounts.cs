@@ -7,7 +7,7 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>A time in which a rule's condition held for one series.</summary>
 /// <param name="End">0 if it still holds.</param>
-/// <param name="Groups">Those that <paramref name="Result"/> was computed from.</param>
+/// <param name="Groups">The groups that <paramref name="Result"/> was computed from.</param>
 /// <param name="Node">The name of a node whose counts were late.</param>
 internal sealed record Episode(
     string Key, long Start, long End, StoreSeries Result, List<GroupValue> Groups, string Node);
@@ -18,19 +18,21 @@ internal sealed class LateCounts(CountTable current, long startedAt)
 {
     private const int HistoryBucketsMax = 200_000;
 
-    /// <summary>The history while no node is missing, because it takes time to notice that one is.</summary>
+    /// <summary>How much history is kept while no node is missing, because it takes time to notice a missing
+    /// node.</summary>
     private const long HistoryMsMin = 60_000;
 
-    /// <summary>Steps times groups, for one rule and tenant and for one round: about a quarter of a second.</summary>
+    /// <summary>The work limit, in steps times groups, both for one rule and tenant and for one round: about a quarter
+    /// of a second.</summary>
     private const int WorkMax = 100_000;
 
-    /// <summary>By rule id and tenant.</summary>
+    /// <summary>The late periods that wait to be replayed, by rule id and tenant.</summary>
     private readonly Dictionary<(string Rule, string Tenant), Gap> _waiting = [];
 
     private readonly Dictionary<CountPartition, Gap> _reported = [];
     private int _work;
 
-    /// <summary>Earlier windows have left the history, or were before this term.</summary>
+    /// <summary>The start of the history. Earlier windows have expired, or precede this evaluator's term.</summary>
     private long _keptFrom = startedAt;
 
     /// <summary>The buckets that have left their window.</summary>
@@ -45,7 +47,7 @@ internal sealed class LateCounts(CountTable current, long startedAt)
         _keptFrom = Math.Max(_keptFrom, round.Now - keptMs);
     }
 
-    /// <summary>Counts up to then may be lacking.</summary>
+    /// <summary>Records that counts up to the given time may have been lost.</summary>
     public void NoteLoss(long until) => History.LostUntilMs = Math.Max(History.LostUntilMs, until);
 
     /// <param name="since">When the oldest of the late lines was read.</param>
@@ -77,9 +79,9 @@ internal sealed class LateCounts(CountTable current, long startedAt)
     /// <returns>The tenants that wait for <see cref="Replay"/>, by rule id.</returns>
     public ILookup<string, string> ListWaiting() => _waiting.Keys.ToLookup(key => key.Rule, key => key.Tenant);
 
-    /// <returns>The episodes that lasted for the rule's pending time or still go on; none if it is not their turn.
-    /// </returns>
-    /// <exception cref="StoreLimitException">The rule fails.</exception>
+    /// <returns>The episodes that lasted for the rule's pending time or are still ongoing. Empty if nothing waits to be
+    /// replayed, or if the round's work limit is reached.</returns>
+    /// <exception cref="StoreLimitException">The rule exceeds a query limit.</exception>
     public List<Episode> Replay(EvaluationRound round, AlertRule rule, string tenant)
     {
         if (_work >= WorkMax || !_waiting.Remove((rule.Id, tenant), out var gap)) return [];

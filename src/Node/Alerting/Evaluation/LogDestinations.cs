@@ -14,10 +14,12 @@ internal sealed class LogDestinations(IReadOnlyDictionary<string, string> defaul
     /// <summary>The tenant that all destinations give to lines without one; "" if there is no such tenant.</summary>
     public string DefaultTenant { get; } = defaultTenants.Values.Distinct().ToList() is [var only] ? only : "";
 
-    /// <param name="configured">"" for the only one.</param>
+    /// <param name="configured">The destination that a rule names; "" selects the first, which is usually the only
+    /// one.</param>
     public string Choose(string configured) => configured.Length > 0 ? configured : _first;
 
-    /// <summary>A host's component can have another label than the writers' one.</summary>
+    /// <summary>Returns the writers' name for a node's destination, because a host's component can have a different
+    /// label.</summary>
     public static string Resolve(NodeState node, string destination) =>
         node.Destinations.FirstOrDefault(one => one.Id == destination && one.PushedTo.Length > 0)?.PushedTo
         ?? destination;

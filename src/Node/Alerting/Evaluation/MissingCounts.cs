@@ -4,8 +4,9 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>The nodes whose counts one rule and tenant lacks.</summary>
-/// <param name="affecting">They are not current, and had matched the rule within its window.</param>
-/// <param name="others">They could have lines for the tenant. They are only named.</param>
+/// <param name="affecting">The nodes that are not up to date, and had matched the rule within its window.</param>
+/// <param name="others">The other missing nodes that could have lines for the tenant. They only appear in the
+/// annotation.</param>
 internal sealed class MissingCounts(
     List<CountingNode> affecting, IEnumerable<CountingNode> others, long windowMs, long now)
 {
@@ -15,16 +16,17 @@ internal sealed class MissingCounts(
 
     private const int NamesMax = 5;
 
-    /// <summary>Whether a node may be back in a moment, as after a restart.</summary>
+    /// <summary>Whether a node went missing so recently that it may return shortly, as after a restart.</summary>
     public bool IsRecent => affecting.Exists(node => now - node.StatusSince < AlertLimits.DoubtMsMax);
 
-    /// <summary>Whether the alert rests on missing counts.</summary>
+    /// <summary>Whether the alert depends on a node whose counts are missing.</summary>
     public bool Holds(AlertRecord alert) => ListHolding(alert).Any();
 
     public IEnumerable<CountingNode> ListHolding(AlertRecord alert) =>
         affecting.Where(node => NodeRoster.IsMissing(node, now) && NodeSet.Contains(alert.Nodes, node.Slot));
 
-    /// <summary>A stopped node adds zero, but it is named if its stop can explain the alert.</summary>
+    /// <summary>Lists the missing nodes that could explain the alert. A stopped node counts as zero, but is listed if
+    /// it stopped shortly before the alert began.</summary>
     public IEnumerable<CountingNode> ListSuspects(AlertRecord alert) => affecting
         .Where(node => NodeRoster.IsMissing(node, now)
             || alert.ActiveAt - node.StatusSince < windowMs + AlertLimits.DoubtMsMax)

@@ -8,44 +8,47 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <summary>A kind of error, or a service, that a node has reported.</summary>
 /// <param name="Counter">The id of its counter.</param>
 /// <param name="Example">From <see cref="KindExample"/>.</param>
-/// <param name="ReadAt">By the evaluator's clock.</param>
-/// <param name="UpgradedAt">When its node was upgraded to other rules for kinds; 0 if it was not.</param>
+/// <param name="ReadAt">When the line was read, by the evaluator's clock.</param>
+/// <param name="UpgradedAt">When the node was upgraded to a release that fingerprints errors differently; 0 if it was
+/// not.</param>
 internal sealed record ReportedKind(
     string Counter, string Tenant, KindKey Key, string Example, string Node, long ReadAt, long UpgradedAt = 0);
 
 /// <summary>Evaluates the <c>new</c> rules: it decides which reported kinds are new, and remembers them. It lives for
 /// one term of the evaluator.</summary>
-/// <remarks>Its times are those of <see cref="KindState.ClockOffsetMs"/>.</remarks>
+/// <remarks>Its timestamps include <see cref="KindState.ClockOffsetMs"/>.</remarks>
 internal sealed class NewErrors(AlertMemory memory)
 {
-    /// <summary>The changes in the snapshot, about 14 KiB, from which the whole memory is stored instead.</summary>
+    /// <summary>When the snapshot has this many changes, about 14 KiB, the whole memory is stored instead.</summary>
     private const int RecentMax = 1000;
 
-    /// <summary>A flood of kinds stores the whole memory at most this often, or for each tenth of its limit.</summary>
+    /// <summary>During a flood of kinds, the whole memory is stored at most this often, or whenever the changes reach a
+    /// tenth of its limit.</summary>
     private const long StoreGapMs = 60_000;
 
-    /// <summary>What is seen again changes the state at most this often.</summary>
+    /// <summary>A known kind or service that is seen again updates the state at most this often.</summary>
     private const long KindRefreshMs = TimeSpan.MillisecondsPerHour, ServiceRefreshMs = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>Counts towards <see cref="RecentMax"/> for the names in a service's record.</summary>
+    /// <summary>How much a service's record counts towards <see cref="RecentMax"/>, to account for the names in
+    /// it.</summary>
     private const int ServiceWeight = 5;
 
-    /// <summary>After an upgrade, the kinds of known errors are learned for a day, and an hour for a late daily job.
-    /// </summary>
+    /// <summary>After an upgrade, new fingerprints of known errors are learned silently for this long: a day, plus an
+    /// hour for a late daily job.</summary>
     private const long UpgradeMs = 25 * TimeSpan.MillisecondsPerHour;
 
     private const int FamiliesMax = 10_000;
 
     private readonly DataWords _data = new();
 
-    /// <summary>The families of this day, each hashed with its service. The memory has only those that equal their
-    /// base.</summary>
+    /// <summary>The error families seen in the current day, each hashed with its service. The stored memory has only
+    /// the families that equal their base kind.</summary>
     private readonly HashSet<ulong> _families = [];
 
     private readonly List<ReportedKind> _reported = [];
     private readonly Dictionary<ServiceKey, ServiceKinds> _recent = [];
 
-    /// <summary>By the key of their memory.</summary>
+    /// <summary>The <c>new</c> rules, by their key in <see cref="KindState.Rules"/>.</summary>
     private readonly Dictionary<string, AlertRule> _rules = [];
 
     private RuleSet? _ruleSet;
@@ -53,7 +56,7 @@ internal sealed class NewErrors(AlertMemory memory)
 
     private KindState State => memory.Snapshot.Kinds ??= new KindState();
 
-    /// <returns>When a rule's first hour ends; null if that is past.</returns>
+    /// <returns>When the rule's learning hour ends; null if it has ended.</returns>
     public static long? FindLearningEnd(KindState? state, string rule, long now)
     {
         var record = state?.Rules.Values.FirstOrDefault(one => one.Rule == rule);
@@ -73,7 +76,8 @@ internal sealed class NewErrors(AlertMemory memory)
         {
             var byCounter = _rules.ToLookup(one => round.Rules.ListCounters(one.Value)[0].Id);
             NoteWordings(now);
-            // The report of a host that was cut off can have a service's first hour and the time after it.
+            // Sorted by time, because the report of a host that was cut off can span the end of a service's learning
+            // hour.
             foreach (var kind in _reported.OrderBy(kind => kind.ReadAt).Select(MaskData))
             {
                 foreach (var (id, rule) in byCounter[kind.Counter])
@@ -93,8 +97,8 @@ internal sealed class NewErrors(AlertMemory memory)
         events.Trim();
     }
 
-    /// <summary>Gives each rule its memory. One that was renamed, or was missing for a while, finds its former one.
-    /// </summary>
+    /// <summary>Assigns each rule its memory of kinds. A rule that was renamed, or removed for a while, gets its former
+    /// memory back.</summary>
     private void Assign(EvaluationRound round)
     {
         _ruleSet = round.Rules;
@@ -134,7 +138,8 @@ internal sealed class NewErrors(AlertMemory memory)
             State.Rules.Any(one => isSame(rule, one.Value) && _rules.TryAdd(one.Key, rule)));
     }
 
-    /// <summary>All reports of a round come first, so that a burst of names is one kind from its start.</summary>
+    /// <summary>Records the wordings of all the round's reports before any is judged, so that a burst of errors that
+    /// differ only in a name is one kind from the start.</summary>
     private void NoteWordings(long now)
     {
         if (now - _dataSince >= TimeSpan.MillisecondsPerDay)
@@ -203,12 +208,12 @@ internal sealed class NewErrors(AlertMemory memory)
         var isNew = identity.Kind == identity.Base
             ? Remember(key, identity.Base, readAt)
             : RememberDetails(key.ToDetails(), service.Since, identity.Wording, readAt);
-        // For the hosts and writers of 0.5.0.
+        // Also remembers the former fingerprint, which hosts and writers of 0.5.0 use.
         if (former != 0) Remember(key, former, readAt);
         return isNew && hasLearned && !(isUpgrading && wasKnown);
     }
 
-    /// <returns>Whether neither the kind is known, nor others that differ from it only in data.</returns>
+    /// <returns>True if neither this kind nor a kind that differs from it only in variable data is known.</returns>
     private bool RememberDetails(ServiceKey key, long since, Wording wording, long readAt)
     {
         NoteService(key.ToAllScopes(), since, readAt);
@@ -269,7 +274,7 @@ internal sealed class NewErrors(AlertMemory memory)
         var before = service.Kinds.GetValueOrDefault(fingerprint);
         var isKnown = service.Knows(fingerprint, kind.SeenAt) && before.FirstAt <= kind.FirstAt;
         if (isKnown && kind.SeenAt - before.SeenAt < KindRefreshMs) return;
-        // The node reports it only once, so it has to be saved before the report is confirmed.
+        // The node reports a kind only once, so the kind has to be saved before the report is confirmed.
         memory.NoteChange(isKnown ? Urgency.Soon : Urgency.Now);
         // Adding applies the limit of the scopes, which can replace this record.
         service = memory.Kinds.AddService(key, kind.SeenAt, service.SeenAt);

@@ -7,17 +7,19 @@ using Weir.Routing.Delivery.Counting;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Hands the counters to the nodes, and knows whose counts are missing and which rules that affects. It
+/// <summary>Distributes the counters to the nodes, and tracks whose counts are missing and which rules that affects. It
 /// changes only the nodes of the snapshot, and lives for one term of the evaluator.</summary>
 internal sealed class NodeRoster
 {
-    /// <summary>In the place of what a node had matched, if that is not known.</summary>
+    /// <summary>Stands for all counters and tenants when it is unknown which ones a node had matched.</summary>
     public const string Everything = "*";
 
-    /// <summary>All nodes together report about this often, unless a short window needs more.</summary>
+    /// <summary>The target rate of reports from all nodes together, unless a rule with a short window needs
+    /// more.</summary>
     private const int ReportsPerSecond = 500;
 
-    /// <summary>Counter lists in one round. A writer's outbox to another writer holds 256 MiB.</summary>
+    /// <summary>The limit for the counter lists sent in one round. A writer's outbox to another writer holds 256
+    /// MiB.</summary>
     private const int OrderBytesMax = 32 << 20;
 
     private const int TenantLengthMax = 150;
@@ -26,7 +28,7 @@ internal sealed class NodeRoster
     /// <summary>A node that has just started, or was blocked, needs time to read its sources.</summary>
     private const long SettleMs = 5000;
 
-    /// <summary>A broken link, a blocked source and a lag take up to this long to show.</summary>
+    /// <summary>It takes up to this long to notice a broken link, a blocked source or a lag.</summary>
     private const long NoticeMs = 10_000;
 
     private readonly AlertMemory _memory;
@@ -56,23 +58,25 @@ internal sealed class NodeRoster
         }
     }
 
-    /// <summary>Between two reports of a node.</summary>
+    /// <summary>The interval between two reports of a node.</summary>
     public long GapMs { get; private set; }
 
     /// <summary>Whether a node may still report counts that have left their window.</summary>
     public bool ExpectsLateCounts =>
         _absent.Exists(node => node.Status is CountStatus.Unreachable or CountStatus.Connecting);
 
-    /// <summary>Whether a node's status will change without a cause from outside.</summary>
+    /// <summary>Whether a node is still connecting, so that its status will change without any further event.</summary>
     public bool IsSettling => _absent.Exists(node => node.Status == CountStatus.Connecting);
 
     private ICollection<CountingNode> Nodes => _memory.Snapshot.Nodes.Values;
 
-    /// <summary>A node that has stopped is missing only for a while, and then adds zero.</summary>
+    /// <summary>Whether the node's counts are missing. A stopped node is missing only for a while, and then counts as
+    /// zero.</summary>
     public static bool IsMissing(CountingNode node, long now) => node.Status != CountStatus.Current
         && (node.Status != CountStatus.Stopped || now - node.StatusSince < AlertLimits.DoubtMsMax);
 
-    /// <summary>Whether it counts for other rules, but is too old for <c>new</c> rules.</summary>
+    /// <summary>Whether the node counts lines for other rules, but its release is too old for <c>new</c>
+    /// rules.</summary>
     public static bool LacksKinds(CountingNode node) =>
         node.LacksKinds && node.Status is not (CountStatus.Stopped or CountStatus.Outdated);
 
@@ -101,7 +105,7 @@ internal sealed class NodeRoster
         return orders;
     }
 
-    /// <summary>Asks the nodes that are not in step for a report, and updates the status of all.</summary>
+    /// <summary>Requests a report from the nodes that are out of sync, and updates the status of all nodes.</summary>
     public void Review(EvaluationRound round, Roster roster)
     {
         var counters = round.Rules.Counters;
@@ -139,7 +143,7 @@ internal sealed class NodeRoster
         Index();
     }
 
-    /// <summary>Confirms a report, and sends the counters if the node has others.</summary>
+    /// <summary>Confirms a report, and sends the current counters if the node's are outdated.</summary>
     /// <returns>The node; null if the report is a repeat, or nothing is counted.</returns>
     public CountingNode? Confirm(EvaluationRound round, Member sender, CountReport report)
     {
@@ -173,7 +177,7 @@ internal sealed class NodeRoster
         return node;
     }
 
-    /// <param name="bucket">The latest one that has lines of the node.</param>
+    /// <param name="bucket">The latest bucket that has lines of the node.</param>
     public void NoteMatch(CountingNode node, LineCounter counter, string tenant, long bucket)
     {
         if (!_matches.TryGetValue(node.Slot, out var matches)) _matches[node.Slot] = matches = [];
@@ -200,7 +204,8 @@ internal sealed class NodeRoster
             if (!node.Matched.Contains(key)) node.Matched.Add(key);
     }
 
-    /// <summary>The stored series know their nodes, but not when each has matched.</summary>
+    /// <summary>Restores the nodes' matches from the stored series, which record their nodes, but not when each node
+    /// last matched.</summary>
     private void RecallMatches(CountPartition partition, RuleSet rules)
     {
         if (!rules.Counters.TryGetValue(partition.Counter, out var counter)) return;
@@ -260,7 +265,7 @@ internal sealed class NodeRoster
             if (until < now - NoticeMs) matches.Remove(key);
     }
 
-    /// <param name="since">From then on, its counts may be missing.</param>
+    /// <param name="since">The time from which the node's counts may be missing.</param>
     private void Change(CountingNode node, CountStatus status, long since)
     {
         node.Status = status;
@@ -274,7 +279,8 @@ internal sealed class NodeRoster
         }
     }
 
-    /// <summary>A blocked node still reads for the counters whose sources flow.</summary>
+    /// <summary>Indexes the absent nodes by the counters that they affect. A blocked node does not affect counters
+    /// whose sources it can still read.</summary>
     private void Index()
     {
         _absent = [.. Nodes.Where(node => node.Status != CountStatus.Current)];
@@ -308,22 +314,22 @@ internal sealed class NodeRoster
         _contacts.TryGetValue(member.Id, out var known) && known.StartedAt == member.StartedAt
             ? known : _contacts[member.Id] = new Contact(member.StartedAt);
 
-    /// <summary>The exchange with one run of a node.</summary>
+    /// <summary>The state of the exchange with a node since that node started.</summary>
     private sealed record Contact(DateTimeOffset StartedAt)
     {
         public string Digest { get; set; } = "";
 
         public bool IsOutdated { get; set; }
 
-        /// <summary>Null if its reports do not say.</summary>
+        /// <summary>Whether the node's sources are blocked; null if its reports do not include that.</summary>
         public bool? IsBlocked { get; set; }
 
         public HashSet<string> ReadCounters { get; set; } = [];
 
         public long AskedAt { get; set; }
 
-        /// <summary>Since then, it has had the counters, has reported its older counts and has not been blocked.
-        /// </summary>
+        /// <summary>Since when the node has had the current counters, has reported its older counts, and has not been
+        /// blocked.</summary>
         public long? InStepSince { get; set; }
     }
 }

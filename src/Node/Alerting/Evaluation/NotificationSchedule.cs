@@ -6,14 +6,15 @@ using Weir.Routing.Pipeline.Secrets;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Decides which messages are due. The queue is part of the alerts, which record who knows of them, so it
-/// survives a restart with them. It lives for one term of the evaluator.</summary>
+/// <summary>Decides which notifications are due. There is no separate queue: each alert records which receivers were
+/// notified, so pending notifications survive a restart. It lives for one term of the evaluator.</summary>
 internal sealed class NotificationSchedule(AlertMemory memory)
 {
-    /// <summary>An alert that a receiver still rejects this long after its end is given up.</summary>
+    /// <summary>A notification is dropped if the receiver still rejects it this long after the alert ended.</summary>
     private const long RejectedMsMax = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>A critical finding of another service waits this long for those that fail with it.</summary>
+    /// <summary>A critical finding about another service waits this long, so that services that fail together share a
+    /// message.</summary>
     private const long GatherMs = 20_000;
 
     private readonly Dictionary<Rejection, (long Until, Fault Fault)> _setAside = [];
@@ -24,7 +25,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
 
     private IEnumerable<AlertRecord> Alerts => memory.Snapshot.Active.Values.Concat(memory.Snapshot.Resolved);
 
-    /// <summary>The alerts that were set aside are sent again.</summary>
+    /// <summary>Makes the alerts that receivers have rejected due again.</summary>
     public void NoteReload() => _setAside.Clear();
 
     /// <returns>The faults of the alerts that are still set aside.</returns>
@@ -61,7 +62,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         foreach (var update in updates) Show(receiver, update, hidesExamples);
         var isFiring = updates.Exists(update => update.IsFiring) || active.Exists(alert =>
             GetKey(receiver, alert) == key && (IsKnown(receiver, alert) || alert.Owed.Contains(receiver.Name)));
-        // A message that is early because of another service must not delay the next repeated firing.
+        // A message that is sent early because of another service must not delay the next repeated firing.
         var hasNewFiring =
             updates.Exists(update => !IsKnown(receiver, update.Head)) && IsDue(receiver, key, updates, now);
         return new DueMessage(
@@ -70,7 +71,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             hasNewFiring, now);
     }
 
-    /// <summary>Records an accepted message. An alert that has resolved since then is still owed.</summary>
+    /// <summary>Records that the receiver accepted a message. An alert that has resolved since then still needs a
+    /// notification.</summary>
     public void Confirm(AlertReceiver receiver, DueMessage message, long now)
     {
         memory.NoteChange();
@@ -110,7 +112,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         var endedAt = update.Head.IsEvent ? update.Head.FiredAt : update.Head.ResolvedAt;
         if (endedAt > 0 && now - endedAt >= RejectedMsMax)
             foreach (var alert in update.Earlier.Append(update.Head)) alert.Owed.Remove(receiver.Name);
-        // The parts before it must not be repeated.
+        // The earlier parts of the split message must not be repeated.
         if (message.IsLast && message.IsPart) NoteSent(receiver, message, now);
     }
 
@@ -132,9 +134,9 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     private static Rejection Identify(AlertReceiver receiver, SeriesUpdate update) =>
         new(receiver.Name, update.Head.Key, update.Head.FiredAt, update.IsFiring);
 
-    /// <summary>Of the alerts of a series that the receiver has missed, it gets the most severe, then the newest.
-    /// </summary>
-    /// <param name="alerts">Of one series, the oldest first.</param>
+    /// <summary>Chooses which alert of a series to send: of those that the receiver has missed, the most severe, and
+    /// then the newest.</summary>
+    /// <param name="alerts">The alerts of one series, oldest first.</param>
     private static SeriesUpdate Choose(AlertReceiver receiver, List<AlertRecord> alerts, long now)
     {
         var missed = alerts.Where(alert => !IsKnown(receiver, alert)).Reverse().MaxBy(AlertTracker.RankSeverity);
@@ -148,7 +150,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
 
     private void Show(AlertReceiver receiver, SeriesUpdate update, bool hidesExample)
     {
-        // An earlier alert with the same labels is not shown: its end would also end the head.
+        // An earlier alert with the same labels is not sent, because its resolution would also resolve the head.
         var replaced = update.Earlier.Where(alert => !receiver.Type.IsChat && IsKnown(receiver, alert)
             && AlertTracker.GetSeverity(alert) != AlertTracker.GetSeverity(update.Head));
         foreach (var alert in replaced.Prepend(update.Head))
@@ -195,7 +197,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         if (elapsed >= receiver.Options.RepeatInterval.TotalMilliseconds) return true;
         if (news.Count > 0 && elapsed >= interval) return true;
 
-        // A new firing is sent at once, twice in an interval, unless it only joins others that the receiver knows of.
+        // A new firing is sent without delay, at most twice per interval, unless it only joins alerts that the receiver
+        // already knows to be firing.
         var isPrompt = news.Count > 0 && (!knowsFiring || news.Exists(update => update.Head.IsRecurrence));
         if (isPrompt && now - (memory.Snapshot.Firings.GetValueOrDefault(key)?.Previous ?? 0) >= interval) return true;
 
@@ -203,8 +206,9 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         return elapsed >= interval && ended.Exists(update => now - update.Head.ResolvedAt >= interval);
     }
 
-    /// <summary>Whether a critical finding has waited long enough, and the receiver has not heard of its service within
-    /// the interval. So a service that flaps, or fails on one node after another, is early only once.</summary>
+    /// <summary>Whether a critical finding has waited long enough, and the receiver was not notified about its service
+    /// within the interval. A service that flaps, or fails on one node after another, is thus sent early only
+    /// once.</summary>
     private bool HasOtherService(AlertReceiver receiver, List<SeriesUpdate> updates, long now)
     {
         if (receiver.Options.GroupInterval is not null) return false;

@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Brings the snapshots and reports of earlier releases into today's form, when they are read.</summary>
+/// <summary>Converts the snapshots and reports of earlier releases to the current form when they are read.</summary>
 internal static class OlderAlerting
 {
     public static void Upgrade(AlertSnapshot snapshot, long now)

@@ -4,11 +4,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Sums up the conditions beyond a limit, so that each receiver still hears of its own: one alert for each
-/// combination of the labels that receivers match on.</summary>
+/// <summary>Summarizes the conditions beyond the limit on alerts. There is one overflow alert for each combination of
+/// the labels that receivers match on, so that every affected receiver is notified.</summary>
 internal static class OverflowAlerts
 {
-    /// <summary>The label, and the start of the condition's key.</summary>
+    /// <summary>The name of the overflow label, and the prefix of an overflow condition's key.</summary>
     public const string Key = "overflow";
 
     /// <param name="exists">Whether there is an alert for a condition's key already.</param>

@@ -9,7 +9,8 @@ namespace Weir.Node.Alerting.Evaluation;
 /// the code.</summary>
 internal static class ProblemAlerts
 {
-    /// <summary>Hosts can report codes that this release does not know. Further ones are left out.</summary>
+    /// <summary>The limit on distinct problem codes, because hosts can report codes that this release does not know.
+    /// Further codes are ignored.</summary>
     private const int CodesMax = 100;
 
     /// <param name="startedAt">When this node began to evaluate. After a restart, faults take time to show again.

@@ -3,10 +3,10 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Decides what a prune means for the alerts of one host check, in one round. A prune does not show whether
-/// the service is still wanted, so its node reports the trouble for another hour. An alert that had fired before the
-/// prune ends, and does not fire again. Any other trouble still gets its alert.</summary>
-/// <param name="nodes">Those that are there and have reported, by id.</param>
+/// <summary>Handles pruned containers for the alerts of one host check, in one round. A prune does not show whether the
+/// service is still needed, so its node keeps reporting the failure for an hour. An alert that had fired before the
+/// prune ends, and does not fire again. A failure that had no alert yet still gets one.</summary>
+/// <param name="nodes">The live nodes that have sent a report, by id.</param>
 internal sealed class PrunedFindings(
     AlertMemory memory, AlertTracker tracker, Dictionary<string, CheckedNode> nodes, HostCheckKind kind)
 {
@@ -21,7 +21,7 @@ internal sealed class PrunedFindings(
     public bool HasEnded(string key, string resource) =>
         _ended.Exists(alert => IsPruned(alert) && (alert.Key == key || (resource != "" && alert.Resource == resource)));
 
-    /// <summary>Call it after the tracker's update.</summary>
+    /// <summary>Ends the alerts of pruned containers. Call this after <see cref="AlertTracker.Update"/>.</summary>
     /// <param name="before">The alerts at the start of the round, by key.</param>
     public void Update(Dictionary<string, AlertRecord> before)
     {

@@ -11,8 +11,8 @@ internal sealed class RuleConditions(AlertRule rule, MissingCounts missing, stri
 {
     public const string LateAnnotation = "late_counts";
 
-    /// <param name="episodes">What late counts have shown, and no alert has covered.</param>
-    /// <exception cref="StoreLimitException">The rule fails.</exception>
+    /// <param name="episodes">The episodes that late counts have revealed, and that no alert has covered.</param>
+    /// <exception cref="StoreLimitException">The rule exceeds a query limit.</exception>
     public List<Condition> Create(List<GroupValue> groups, IEnumerable<Episode> episodes)
     {
         var byKey = episodes.ToLookup(episode => episode.Key);
@@ -44,7 +44,7 @@ internal sealed class RuleConditions(AlertRule rule, MissingCounts missing, stri
         };
     }
 
-    /// <summary>Most evaluations have no result, and need no index.</summary>
+    /// <summary>Builds the index of groups on first use, because most evaluations have no result.</summary>
     private Func<StoreSeries, List<CountSeries>> IndexLazily(List<GroupValue> groups)
     {
         Func<IReadOnlyDictionary<string, string>, IEnumerable<GroupValue>>? index = null;

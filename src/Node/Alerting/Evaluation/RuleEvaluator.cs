@@ -12,7 +12,8 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
 {
     private readonly Dictionary<string, (long At, Fault? Fault)> _results = [];
 
-    /// <summary>A result changes with new counts, or when a bucket leaves the window.</summary>
+    /// <summary>Returns how often a rule is evaluated. Its result changes only with new counts, or when a bucket leaves
+    /// the window.</summary>
     public static long GetIntervalMs(AlertRule rule) =>
         rule.Expression.Counters.Select(counter => counter.BucketMs).Append(AlertTracker.IntervalMsMax).Min();
 
@@ -20,8 +21,8 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
     public static ILookup<string, string> ListCounted(CountTable counts) =>
         counts.Partitions.ToLookup(one => one.Counter, one => one.Tenant);
 
-    /// <summary>Unless a rule names its tenants, a service is absent only in the tenants where it has been, and that it
-    /// has not left.</summary>
+    /// <summary>Lists the tenants for which a rule is evaluated. Unless the rule names its tenants, a service can be
+    /// absent only in tenants where it has logged, and from which it has not moved.</summary>
     public static HashSet<string> ListTenants(
         EvaluationRound round, AlertSnapshot stored, AlertRule rule, ILookup<string, string> counted)
     {
@@ -81,7 +82,8 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
         rules.Records.TryGetValue(alert.Rule, out var rule) && !rule.IsNew
         && (rule.Tenants.Count == 0 || rule.Tenants.Contains(alert.Tenant));
 
-    /// <summary><see cref="NewErrors"/> evaluates such a rule.</summary>
+    /// <summary>Returns a fault if a <c>new</c> rule has overflowed within the last hour. <see cref="NewErrors"/>
+    /// evaluates these rules.</summary>
     private Fault? CheckKinds(EvaluationRound round, AlertRule rule) =>
         round.Now - GetRecord(round.Rules.ListCounters(rule)[0]).OverflowedAt > TimeSpan.MillisecondsPerHour ? null
             : AlertFaults.TooManyGroups.Create(rule.Name).With("new", true);

@@ -4,7 +4,7 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Stores a rule as its texts, and compiles it again.</summary>
+/// <summary>Converts a rule to a record of its source texts, and compiles a rule from such a record.</summary>
 internal static class RuleRecords
 {
     public static RuleRecord Write(AlertRule rule, string fileOptions)
@@ -23,7 +23,7 @@ internal static class RuleRecords
         };
     }
 
-    /// <returns>Null if this release cannot parse it.</returns>
+    /// <returns>Null if this release cannot parse the rule.</returns>
     public static AlertRule? Read(string id, RuleRecord record)
     {
         var scope = new RuleScope([.. record.Tenants], record.Destination, record.KeepsExample);

@@ -13,12 +13,12 @@ internal interface IRuleReplay
 {
     IReadOnlyList<Fault> Faults { get; }
 
-    /// <param name="batch">Not older than the batches before it. The caller keeps it.</param>
+    /// <param name="batch">Must not be older than earlier batches. The caller keeps ownership.</param>
     /// <param name="tenant">"" for <c>fake</c>.</param>
     void Add(LogBatch batch, string tenant);
 
-    /// <returns>Every alert that has fired, in that order. Those without <c>ResolvedAt</c> still fire, or are events.
-    /// </returns>
+    /// <returns>Every alert that has fired, in the order of firing. Those without <c>ResolvedAt</c> still fire, or are
+    /// events.</returns>
     List<AlertRecord> Finish(long toMs);
 }
 

@@ -5,21 +5,21 @@ using Weir.Routing.Delivery.Counting;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>The rules that run: those of the settings, and the last good form of those that are invalid or whose file
-/// is missing. An edited rule keeps its id, and so its alerts. An equal counter keeps its id, and so its counts.
-/// </summary>
+/// <summary>The running rules: those of the settings, plus the last valid form of rules that are now invalid or whose
+/// file is missing. An edited rule keeps its id, and therefore its alerts. An unchanged counter keeps its id, and
+/// therefore its counts.</summary>
 internal sealed class RuleSet
 {
-    /// <summary>By the id of a counter in an expression.</summary>
+    /// <summary>The running counters, by the id that a counter has in its expression.</summary>
     private readonly Dictionary<string, LineCounter> _resolved = [];
 
-    /// <summary>By the tenants of a host.</summary>
+    /// <summary>A cache of the counter lists, by the tenants that a host is limited to.</summary>
     private readonly Dictionary<string, CounterList> _lists = [];
 
     private readonly HashSet<string> _kept = [];
     private long _expiresAt = long.MaxValue;
 
-    /// <param name="stored">Is only read.</param>
+    /// <param name="stored">The stored state, which is not modified.</param>
     public RuleSet(AlertSettings settings, AlertSnapshot stored, long now)
     {
         Settings = settings;
@@ -28,7 +28,8 @@ internal sealed class RuleSet
         var ids = new string?[records.Count];
         var former = stored.Rules.ToDictionary();
 
-        // From the closest match to the loosest. An invalid rule is still there, so no other rule is its successor.
+        // Matches rules to their stored predecessors, from the closest match to the loosest. An invalid rule still
+        // exists, so no other rule may succeed it.
         Succeed(rule => $"{JoinLabels(rule)}\n{JoinTenants(rule)}\n{rule.Text}");
         Succeed(rule => $"{JoinLabels(rule)}\n{JoinTenants(rule)}\n{rule.File}");
         foreach (var (id, record) in former.Where(one => IsInvalid(one.Value)).ToList())
@@ -63,27 +64,29 @@ internal sealed class RuleSet
 
     public List<AlertRule> Rules { get; } = [];
 
-    /// <summary>By rule id.</summary>
+    /// <summary>The stored form of each rule, by rule id.</summary>
     public Dictionary<string, RuleRecord> Records { get; } = [];
 
-    /// <summary>By the id under which they are counted and stored.</summary>
+    /// <summary>The counters, by the id under which they are counted and stored.</summary>
     public Dictionary<string, LineCounter> Counters { get; } = [];
 
-    /// <summary>By the keys of <see cref="Counters"/>.</summary>
+    /// <summary>The fingerprint of each counter, with the same keys as <see cref="Counters"/>.</summary>
     public Dictionary<string, string> Fingerprints { get; } = [];
 
     public bool IsCurrent(AlertSettings settings, long now) => settings == Settings && now < _expiresAt;
 
-    /// <summary>Whether it runs in its last good form.</summary>
+    /// <summary>Whether the rule runs in its last valid form, because it is now invalid or its file is
+    /// missing.</summary>
     public bool IsKept(AlertRule rule) => _kept.Contains(rule.Id);
 
-    /// <returns>The counter that runs in the place of an expression's own.</returns>
+    /// <returns>The running counter that stands in for a counter of an expression.</returns>
     public LineCounter Resolve(LineCounter counter) => _resolved[counter.Id];
 
     public List<LineCounter> ListCounters(AlertRule rule) => [.. rule.Expression.Counters.Select(Resolve).Distinct()];
 
-    /// <summary>A rule's text can name customers, so a host learns nothing of other tenants.</summary>
-    /// <param name="tenants">Those that a host is limited to; empty for all.</param>
+    /// <summary>Returns the counters for a host. It omits those of other tenants, because a rule's text can name
+    /// customers.</summary>
+    /// <param name="tenants">The tenants that the host is limited to; empty for all.</param>
     public CounterList GetList(IReadOnlyCollection<string> tenants)
     {
         var key = string.Join('\n', tenants);

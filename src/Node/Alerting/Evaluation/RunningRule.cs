@@ -3,12 +3,12 @@ using Weir.Node.Store;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <param name="Value">Of the series that is nearest to firing, without the final comparison; null without a series.
-/// </param>
+/// <param name="Value">The value of the series that is nearest to firing, before the final comparison; null if there is
+/// no series.</param>
 internal sealed record RuleValue(string Tenant, double? Value, int Series);
 
 /// <summary>A rule that runs, with its current values.</summary>
-/// <param name="IsKept">It is invalid or its file is missing, and its last good form runs.</param>
+/// <param name="IsKept">The rule is invalid or its file is missing, so its last valid form runs.</param>
 internal sealed record RunningRule(AlertRule Rule, bool IsKept, IReadOnlyList<RuleValue> Values)
 {
     /// <summary>When the first hour of a <c>new</c> rule ends; otherwise null.</summary>
@@ -26,7 +26,8 @@ internal sealed record RunningRule(AlertRule Rule, bool IsKept, IReadOnlyList<Ru
                 .Select(tenant => Measure(round, memory, rule, tenant))]));
     }
 
-    /// <summary>The value is the number of remembered families, and the series are services.</summary>
+    /// <summary>Describes a <c>new</c> rule. Its value is the number of remembered error families, and each service
+    /// counts as a series.</summary>
     private static RunningRule CountKinds(EvaluationRound round, AlertMemory memory, AlertRule rule)
     {
         var state = memory.Snapshot.Kinds;

@@ -3,9 +3,10 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>On disk and between writers, the findings of host checks are in a field of their own. Release 0.4.0 keeps
-/// that field unread. Among the other alerts, it would send them to receivers that have not asked for them.
-/// Findings about units and workloads have another field, which releases up to 0.8.0 keep unread.</summary>
+/// <summary>Moves the findings of host checks to and from a separate field of the snapshot, which is used on disk and
+/// between writers. Release 0.4.0 preserves that field without reading it; if findings were among the other alerts, it
+/// would send them to receivers that have not asked for them. Findings about units and workloads have another field,
+/// which releases up to 0.8.0 do not read.</summary>
 internal static class StoredFindings
 {
     public static void Pack(AlertSnapshot snapshot)

@@ -9,10 +9,12 @@ internal static class TenantMoves
 {
     private const int StreamsMax = 256;
 
-    /// <summary>A move, its rollback and the next attempt are three. With more, the tenants share the labels.</summary>
+    /// <summary>Allows for a move, its rollback and a second attempt. After more moves, the tenants are assumed to
+    /// share the stream's labels.</summary>
     private const int MovesMax = 3;
 
-    /// <param name="streams">As in a series.</param>
+    /// <param name="streams">Two hashes for each stream: one of all its labels, and one without the tenant
+    /// label.</param>
     public static void Note(
         CounterRecord record, string node, IReadOnlyList<ulong> streams, string tenant, long now, long windowMs)
     {

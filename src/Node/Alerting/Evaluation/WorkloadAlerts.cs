@@ -7,7 +7,7 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>Turns the reports about Kubernetes clusters into alerts, for one round. An alert belongs to its cluster,
 /// so the replacement of the watcher changes none.</summary>
-/// <param name="nodes">Those that are there and have reported.</param>
+/// <param name="nodes">The live nodes that have sent a report.</param>
 internal sealed class WorkloadAlerts(
     AlertMemory memory, AlertSettings settings, AlertTracker tracker, ICollection<CheckedNode> nodes, long now)
 {
@@ -82,7 +82,8 @@ internal sealed class WorkloadAlerts(
             || reports.Exists(report => HeldFindings.Contains(report, kind.Check, GetService(alert)));
     }
 
-    /// <summary>Says why an alert is held, and gives it up if its watcher stays away.</summary>
+    /// <summary>Annotates a held alert with the reason, and removes the alert if no node watches its cluster for too
+    /// long.</summary>
     private void Review(AlertRecord alert)
     {
         // A watcher that has not reached its API server yet may be the one of this cluster.

@@ -9,12 +9,13 @@ using WorkloadKey = Weir.Node.HostChecks.Model.ServiceKey;
 namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>Describes one reading about a Kubernetes workload.</summary>
-/// <param name="watcher">The id of the node that has reported it.</param>
+/// <param name="watcher">The id of the node that reported the reading.</param>
 internal sealed class WorkloadFinding(string watcher, string cluster, HostReading reading)
 {
     public const string NamespaceLabel = "namespace", ClusterLabel = "cluster_id";
 
-    /// <summary>It is not in the summary, which a resolution repeats.</summary>
+    /// <summary>The annotation with the number of ready replicas. The number is kept out of the summary, because a
+    /// resolution repeats the summary.</summary>
     public const string ReplicasAnnotation = "ready_replicas";
 
     /// <summary>The link to the lines begins this long before the last crash.</summary>
@@ -29,7 +30,7 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
     /// <summary>A writer stores the lines of the hosts.</summary>
     public bool HasCentralStore { get; init; }
 
-    /// <summary>Among the findings of its check.</summary>
+    /// <summary>Identifies the finding among those of the same check.</summary>
     public string Key => $"{Cut(cluster)}/{_service.Path}";
 
     public string Summary
@@ -53,8 +54,8 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
 
     private bool IsStored => HasCentralStore || reading.Trace?.IsStored == true;
 
-    /// <summary>A CronJob deletes the pods of its earlier runs, so a store is the better source. Null for other
-    /// findings.</summary>
+    /// <summary>The command that searches a store for a failed Job's lines, because a CronJob deletes the pods of its
+    /// earlier runs. Null for other findings, or without a store.</summary>
     private SuggestedCommand? SearchCommand =>
         reading.Check == HostCheck.JobFailed && IsStored && _details.Pod.Length > 0
             ? new SuggestedCommand("weir logs").With($"namespace={_service.Scope}", $"pod={Cut(_details.Pod)}") : null;
@@ -82,7 +83,8 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
         }
     }
 
-    /// <param name="before">Its alert, if it has one. The severity never falls, so a recovery is one message.</param>
+    /// <param name="before">The finding's current alert, if any. Its severity never falls, so that a recovery causes
+    /// only one message.</param>
     public Condition CreateCondition(AlertRecord? before)
     {
         var isCritical = (_details.WantedReplicas > 0 && _details.ReadyReplicas == 0)
@@ -105,8 +107,8 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
 
     private static string Quote(string text) => ShellWord.Quote(Cut(text));
 
-    /// <summary>A node may no longer have the lines, so an alert keeps the error that it has, until a trouble that
-    /// began later takes its place.</summary>
+    /// <summary>Adds the example error and the search filter. A node may no longer have the lines, so the alert keeps
+    /// its error until a later failure replaces it.</summary>
     private void Annotate(AlertRecord alert)
     {
         alert.HostId = watcher;

@@ -41,7 +41,7 @@ internal static class ChatText
         return Flatten(FaultText.Cut(summary.Length > 0 ? $"{message.Name}: {summary}" : message.Name, LineLengthMax));
     }
 
-    /// <returns>The annotation that says best what an alert is about; "" if there is none.</returns>
+    /// <returns>The annotation that best describes an alert; "" if there is none.</returns>
     public static string Summarize(IReadOnlyDictionary<string, string> annotations) =>
         SummaryNames.Select(annotations.GetValueOrDefault).FirstOrDefault(text => text is not null) ?? "";
 
@@ -60,18 +60,20 @@ internal static class ChatText
 
         if (total - Math.Min(alerts.Count, AlertsShownMax) is > 0 and var more)
             lines.AddRange("", $"and {Amount.Of(more, "more", "more")}: see weir alerts");
-        // They may have ended before anybody looks, so the message says at least where they were.
+        // The omitted alerts may end before anyone reads the message, so at least their labels are listed.
         var others = alerts.Skip(AlertsShownMax).Select(alert => string.Join(", ", ListLabels(alert)))
             .Where(labels => labels.Length > 0).Take(OthersNamedMax).ToList();
         if (others.Count > 0) lines.Add($"Their labels: {string.Join("; ", others)}");
         return string.Join('\n', lines.Select(line => Flatten(FaultText.Cut(line, LineLengthMax))));
     }
 
-    /// <summary>A message is cut, and resolved alerts must not take the place of those that need attention.</summary>
+    /// <summary>Lists firing alerts first, so that resolved ones do not displace them when the message is
+    /// truncated.</summary>
     private static IEnumerable<AlertRecord> ListFiringFirst(Notification message) =>
         message.Alerts.OrderBy(alert => alert.ResolvedAt > 0);
 
-    /// <summary>A rule can extract a label from a line, so only a plain name is accepted.</summary>
+    /// <summary>Returns the alert's service for the title. Only a plain name is accepted, because a rule can extract a
+    /// label from a log line.</summary>
     private static string? FindService(AlertRecord alert)
     {
         if (IsName(alert.ShownName)) return IsName(alert.Scope) ? $"{alert.Scope}/{alert.ShownName}" : alert.ShownName;
@@ -121,7 +123,7 @@ internal static class ChatText
             yield return $"{FiringAlerts.NameExample(HostCheckKind.Find(alert)?.Id)}: {alert.Example}";
     }
 
-    /// <summary>The lines of the entry come last, because a long message is cut.</summary>
+    /// <summary>Describes a new error. The lines of its entry come last, because a long message is truncated.</summary>
     private static IEnumerable<string> DescribeEvent(AlertRecord alert)
     {
         yield return Summarize(alert.Annotations);
@@ -135,7 +137,8 @@ internal static class ChatText
             yield return $"| {line.Replace("\t", "    ", StringComparison.Ordinal)}";
     }
 
-    /// <summary>A log line must not start a line of the message, or reorder it.</summary>
+    /// <summary>Removes line breaks and control characters, so that log text cannot forge a line of the message or
+    /// reorder its text.</summary>
     private static string Flatten(string text) => TerminalText.Line(string.Concat(
         text.Select(letter => char.IsControl(letter) || letter is '\u2028' or '\u2029' ? ' ' : letter)).Trim());
 }

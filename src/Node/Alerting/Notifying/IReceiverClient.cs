@@ -2,7 +2,7 @@ using Weir.Node.Alerting.Rules;
 
 namespace Weir.Node.Alerting.Notifying;
 
-/// <summary>This node's own path to a receiver.</summary>
+/// <summary>Sends notifications directly from this node to a receiver.</summary>
 internal interface IReceiverClient : IDisposable
 {
     static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(5);
@@ -11,6 +11,6 @@ internal interface IReceiverClient : IDisposable
     Task<SendOutcome> SendAsync(AlertReceiver receiver, Notification message, CancellationToken cancel);
 
     /// <summary>Opens a connection, and sends no request.</summary>
-    /// <returns>Why that has failed; null if it has not.</returns>
+    /// <returns>Why the connection failed; null on success.</returns>
     Task<string?> ConnectAsync(AlertReceiver receiver, TimeSpan within, CancellationToken cancel);
 }

@@ -5,13 +5,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Notifying;
 
-/// <summary>Gets one due message to a receiver. It halves a message that is too large or is rejected, until it finds
-/// the alerts that are rejected by themselves.</summary>
+/// <summary>Delivers one due message to a receiver. A message that is too large or is rejected is split in halves,
+/// until the alerts that cause the rejection are isolated.</summary>
 /// <param name="post">Makes one request.</param>
 internal sealed class MessageSender(
     AlertState state, AlertReceiver receiver, Func<Notification, Task<SendOutcome>> post)
 {
-    /// <returns>The failure after which the rest has to be retried; otherwise the default.</returns>
+    /// <returns>A failure after which the rest of the message must be retried; otherwise the default value.</returns>
     public async Task<SendOutcome> SendAsync(DueMessage message)
     {
         // A chat's text shows only the first alerts.
@@ -34,7 +34,8 @@ internal sealed class MessageSender(
         return firstOutcome.Failure is null ? await SendAsync(second) : firstOutcome;
     }
 
-    /// <summary>401, 403 and 404 are not about the content, and end when the receiver has been fixed.</summary>
+    /// <summary>Whether the receiver rejected the content. Statuses 401, 403 and 404 do not count, because they end
+    /// once the receiver is fixed.</summary>
     private static bool IsRejection(Fault failure) =>
         failure["status"] is "400" or "413" or "422" || failure["template"].Length > 0;
 }

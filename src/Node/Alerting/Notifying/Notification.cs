@@ -6,14 +6,15 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Notifying;
 
-/// <summary>One message: alerts with the same name and tenant, the news first.</summary>
+/// <summary>One message to a receiver, with alerts of the same name and tenant. New alerts come first.</summary>
 internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string ExternalUrl, long Now) : INotification
 {
     private static readonly string[] Severities = ["info", "warning", "error", "critical"];
 
     public string Name => Alerts[0].Name;
 
-    /// <summary>It is a single new error, or their summary, and no resolution will follow.</summary>
+    /// <summary>Whether the message is a single new error or a summary of new errors, which no resolution will
+    /// follow.</summary>
     public bool IsEvent => Alerts[0].IsEvent;
 
     public string Tenant => Alerts[0].Tenant;
@@ -37,12 +38,14 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
 
     public string Link => CreateLink(Alerts[0]) is { Length: <= MessageText.LinkLengthMax } fitting ? fitting : "";
 
-    /// <summary>An event is a group of its own, or a receiver would take it for an update of the last one.</summary>
+    /// <summary>The labels that identify the incident. Each event forms its own group; otherwise a receiver would treat
+    /// it as an update of the previous event.</summary>
     public IEnumerable<KeyValuePair<string, string>> GroupLabels => Alerts[0].Labels.Where(label =>
         label.Key is "alertname" or "tenant"
         || (IsEvent && label.Key is RuleLabels.Service or RuleLabels.Scope or RuleLabels.ErrorKind));
 
-    /// <returns>The fragment of the web UI's address that searches for an alert's lines; "" if it has none.</returns>
+    /// <returns>The URL fragment with which the web UI searches for the alert's lines; "" if the alert has no
+    /// filter.</returns>
     public static string CreateSearchLink(AlertRecord alert) => alert.Filter.Length == 0 ? ""
         : $"{GetScreen(alert)}?filter={Uri.EscapeDataString(alert.Filter)}"
             + $"&since={MessageText.FormatTime(alert.ActiveAt - alert.WindowMs)}"
@@ -55,7 +58,8 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
     public string CreateLink(AlertRecord alert) => ExternalUrl.Length == 0 ? ""
         : $"{ExternalUrl.TrimEnd('/')}/{GetFragment(alert)}";
 
-    /// <summary>The screen of a finding has its error, its remedy and a link to its lines.</summary>
+    /// <summary>Returns the URL fragment of the alert's page in the web UI. A finding links to the host alerts, which
+    /// show its error, its remedy and a link to its lines.</summary>
     private static string GetFragment(AlertRecord alert) => HostCheckKind.IsFinding(alert) ? "#/alerts/hosts"
         : alert.Filter.Length > 0 ? CreateSearchLink(alert) : "#/alerts";
 

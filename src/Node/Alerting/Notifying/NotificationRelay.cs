@@ -6,27 +6,30 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Notifying;
 
-/// <summary>Asks other writers to send notifications, and does the same for them. It keeps no alert state. Any thread.
-/// </summary>
-/// <param name="send">To a writer, by its id. It returns false if the message surely does not arrive.</param>
+/// <summary>Asks other writers to send notifications on this node's behalf, and does the same for them. It keeps no
+/// alert state. Thread-safe.</summary>
+/// <param name="send">Sends a message to the writer with the given id. Returns false if the message certainly will not
+/// arrive.</param>
 /// <seealso href="docs/formats/alerts.md"/>
 internal sealed class NotificationRelay(
     Func<AlertSettings> getSettings, Func<IReceiverClient> openClient,
     Func<string, RelayMessage, ValueTask<bool>> send, TimeProvider time)
 {
-    /// <summary>Requests of other writers in progress. An evaluator has one for each receiver.</summary>
+    /// <summary>The limit on concurrent requests from other writers. An evaluator has one in progress for each
+    /// receiver.</summary>
     private const int ServedMax = 256;
 
-    // After this node's own 30 s, one writer can lose the message, and the next still sends it within a minute.
+    // These limits ensure that a message is sent within a minute, even if this node's own 30 s attempt fails and one
+    // relaying writer then loses the message.
     private static readonly TimeSpan TicketLife = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PostWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Transit = TimeSpan.FromSeconds(1);
 
-    /// <summary>A writer whose receiver has not answered by then asks for the time that a direct message gets.
-    /// </summary>
+    /// <summary>If the receiver has not responded after this long, the relaying writer asks the evaluator to extend its
+    /// timeout to that of a direct message.</summary>
     private static readonly TimeSpan ExtendAfter = TimeSpan.FromSeconds(3);
 
-    /// <summary>A command waits for 100 s.</summary>
+    /// <summary>The timeout of a relayed test. It is below the 100 s that a command waits.</summary>
     private static readonly TimeSpan TestWithin = TimeSpan.FromSeconds(90);
 
     private readonly ConcurrentDictionary<ulong, Pending> _pending = [];
@@ -83,7 +86,7 @@ internal sealed class NotificationRelay(
         }
         catch (OperationCanceledException)
         {
-            // The receiver is too slow or this writer stops, so the evaluator tries another path.
+            // The receiver is too slow or this writer is stopping, so the evaluator tries another path.
         }
         finally
         {

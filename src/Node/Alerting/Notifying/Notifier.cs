@@ -17,7 +17,8 @@ internal sealed class Notifier(AlertState state, ReceiverPaths paths, NodeEvents
     private static readonly TimeSpan RetryAfterMax = TimeSpan.FromMinutes(15);
     private static readonly TimeSpan ReviewEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>In a fleet, the path of any writer may open, and a retry only connects until one has.</summary>
+    /// <summary>The backoff for an unreachable receiver in a fleet. It is shorter, because any writer may regain
+    /// connectivity, and until then a retry only opens a connection.</summary>
     private static readonly Backoff UnreachableRetry = Retry with { Max = TimeSpan.FromSeconds(10) };
 
     private readonly Dictionary<string, Task> _sending = [];
@@ -27,7 +28,8 @@ internal sealed class Notifier(AlertState state, ReceiverPaths paths, NodeEvents
 
     public IEnumerable<Fault> Faults => _failures.Values.Concat(paths.Faults);
 
-    /// <summary>Starts the tasks without waiting for them, and rethrows the exception of an earlier one.</summary>
+    /// <summary>Starts a sending task for each receiver that has none, without waiting for it. Rethrows the exception
+    /// of a finished task.</summary>
     public async Task DispatchAsync()
     {
         foreach (var (name, task) in _sending.Where(one => one.Value.IsCompleted))
@@ -58,7 +60,8 @@ internal sealed class Notifier(AlertState state, ReceiverPaths paths, NodeEvents
         await paths.ReviewAsync(state.Settings.Receivers, _stop.Token);
     }
 
-    /// <summary>Each retry reads the settings, and so uses a URL that was corrected in the meantime.</summary>
+    /// <summary>Sends a receiver's due messages. Each retry reads the settings again, so that it uses a corrected
+    /// URL.</summary>
     private async Task SendDueAsync(string name)
     {
         using var client = paths.OpenClient();

@@ -13,7 +13,8 @@ namespace Weir.Node.Alerting.Notifying;
 /// <param name="Failure">Null if the receiver has accepted the message.</param>
 internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter = default)
 {
-    /// <summary>There was no response, or perhaps only a proxy's, so another writer may have more success.</summary>
+    /// <summary>Whether there was no response, or possibly only a proxy's, so that another writer may
+    /// succeed.</summary>
     public bool IsUnreachable => Failure?.Kind == AlertFaults.ReceiverFailing && RetryAfter == TimeSpan.Zero
         && (Failure["status"].Length == 0 || Failure["proxied"].Length > 0);
 }
@@ -26,8 +27,8 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
 
     public bool IsInContainer { get; init; } = OwnInstallation.Current.IsInContainer;
 
-    /// <summary>Plain HTTP has no tunnel, so a connection ends at the proxy, whose errors look like the receiver's.
-    /// </summary>
+    /// <summary>Whether the receiver is reached through a proxy over plain HTTP. There is no tunnel then, so the
+    /// connection ends at the proxy, whose errors look like the receiver's.</summary>
     public static bool IsProxied(AlertReceiver receiver) => receiver.Url.Scheme == Uri.UriSchemeHttp
         && ConfiguredProxy.From(receiver.Options.Http.Proxy) is { } proxy && !proxy.IsBypassed(receiver.Url)
         && proxy.GetProxy(receiver.Url)?.Scheme is "http" or "https";
@@ -85,7 +86,8 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>The name of a host can be the secret of a webhook, unless it is this machine's loopback.</summary>
+    /// <summary>Describes a failure without the URL's path and host, which can be a webhook's secret. A loopback host
+    /// is shown.</summary>
     public static string Describe(AlertReceiver receiver, Exception failure)
     {
         var url = receiver.Url;

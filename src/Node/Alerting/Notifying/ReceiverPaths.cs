@@ -7,8 +7,8 @@ namespace Weir.Node.Alerting.Notifying;
 /// <summary>A writer that can be asked to send notifications.</summary>
 internal sealed record RelayWriter(string Id, string Name);
 
-/// <summary>Chooses the path of each notification: from this node, or through another writer while this one gets no
-/// response from the receiver. A message is on one path at a time. Any thread.</summary>
+/// <summary>Chooses the path of each notification: directly from this node, or through another writer while the
+/// receiver does not respond to this node. A message is on one path at a time. Thread-safe.</summary>
 internal sealed class ReceiverPaths(
     NotificationRelay relay, Func<IReadOnlyList<RelayWriter>> listWriters, Func<IReceiverClient> openClient)
 {
@@ -24,10 +24,11 @@ internal sealed class ReceiverPaths(
 
     public IReceiverClient OpenClient() => openClient();
 
-    /// <returns>Null unless another writer sends to the receiver.</returns>
+    /// <returns>A fault that names the writer through which the receiver's messages are relayed; null if they are not
+    /// relayed.</returns>
     public Fault? FindDetour(AlertReceiver receiver) => Describe(_detours.GetValueOrDefault(receiver.Identity));
 
-    /// <summary>Tries the path that has worked last, and then one other. The caller retries.</summary>
+    /// <summary>Tries the path that worked last, and then one other path. The caller retries.</summary>
     public async Task<SendOutcome> SendAsync(
         IReceiverClient client, AlertReceiver receiver, Notification message, CancellationToken cancel)
     {
@@ -53,7 +54,7 @@ internal sealed class ReceiverPaths(
         var outcome = next is null ? null : await TryAsync(next);
         return outcome ?? new SendOutcome(detour!.OwnFailure);
 
-        // Returns null after a failure that could be that writer's own.
+        // Returns null after a failure that could be specific to this writer.
         async Task<SendOutcome?> TryAsync(RelayWriter writer)
         {
             if (writer == Self)
@@ -74,8 +75,8 @@ internal sealed class ReceiverPaths(
         }
     }
 
-    /// <summary>Ends the detours of the receivers that are gone, or to which this node can connect again. It waits as
-    /// long as a message would, so that a slow path is not given up for good.</summary>
+    /// <summary>Stops relaying for receivers that were removed, or to which this node can connect again. The connection
+    /// test has the timeout of a message, so that a slow path is not abandoned permanently.</summary>
     public async Task ReviewAsync(IReadOnlyList<AlertReceiver> receivers, CancellationToken cancel)
     {
         foreach (var identity in _detours.Keys)
@@ -97,7 +98,8 @@ internal sealed class ReceiverPaths(
             .With("error", error.Length > 0 ? error : "timeout").With("writer", detour.Writer.Name);
     }
 
-    /// <summary>All connect at once, so that the timeouts of several cut-off writers do not add up.</summary>
+    /// <summary>Returns the first writer that can connect to the receiver. All try at once, so that their timeouts do
+    /// not add up.</summary>
     private async Task<RelayWriter?> FindConnectingAsync(
         List<RelayWriter> writers, AlertReceiver receiver, CancellationToken cancel)
     {
@@ -113,7 +115,7 @@ internal sealed class ReceiverPaths(
         }
     }
 
-    /// <summary>A receiver from which this node has got no response.</summary>
-    /// <param name="Writer">The one that was tried last.</param>
+    /// <summary>The relay state of a receiver that has not responded to this node.</summary>
+    /// <param name="Writer">The writer that was tried last.</param>
     private sealed record Detour(Fault OwnFailure, RelayWriter Writer, bool IsWorking);
 }

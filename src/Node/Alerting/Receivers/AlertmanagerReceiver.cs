@@ -8,8 +8,9 @@ internal sealed class AlertmanagerReceiver : IReceiverType
 {
     private const string AlertsPath = "/api/v2/alerts";
 
-    /// <summary>Alertmanager has no events. One lasts there beyond the usual <c>group_interval</c> of 5 minutes, after
-    /// which it is sent, and expires before any usual <c>repeat_interval</c>.</summary>
+    /// <summary>The lifetime of an event in Alertmanager, which has no concept of events. It exceeds the usual
+    /// <c>group_interval</c> of 5 minutes, so that the event is sent, and is shorter than any usual
+    /// <c>repeat_interval</c>.</summary>
     private const long EventMs = 15 * TimeSpan.MillisecondsPerMinute;
 
     public string Name => "alertmanager";

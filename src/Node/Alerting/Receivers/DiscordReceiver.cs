@@ -32,8 +32,8 @@ internal sealed partial class DiscordReceiver : IReceiverType
         });
     }
 
-    /// <summary>Discord's API gives milliseconds before version 8, and so does an address without a version. Its own
-    /// header is always in seconds.</summary>
+    /// <summary>Reads the retry delay. Discord gives <c>Retry-After</c> in milliseconds before API version 8, and for a
+    /// URL without a version. <c>X-RateLimit-Reset-After</c> is always in seconds.</summary>
     public double ReadRetrySeconds(Uri url, HttpResponseHeaders headers)
     {
         var seconds = ReceiverHttp.ReadNumber(headers, "Retry-After");

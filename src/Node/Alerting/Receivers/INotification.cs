@@ -5,11 +5,12 @@ namespace Weir.Node.Alerting.Receivers;
 /// <summary>One message, as a receiver type reads it: alerts with the same name and tenant.</summary>
 internal interface INotification
 {
-    /// <summary>At least one, the news first. They lack the example lines that the receiver may not see.</summary>
+    /// <summary>At least one alert, with the new ones first. Example lines that the receiver may not see are
+    /// removed.</summary>
     IReadOnlyList<AlertRecord> Alerts { get; }
 
-    /// <summary>Also true if the firing alerts of the name and tenant are in other messages, because a receiver can
-    /// close an incident on a resolved one.</summary>
+    /// <summary>Whether any alert of this name and tenant is firing, even if it is in another message. A receiver may
+    /// close its incident when this is false.</summary>
     bool IsFiring { get; }
 
     /// <summary>The highest among the firing alerts, or among all if none fires: <c>critical</c>, <c>error</c>,
@@ -25,7 +26,8 @@ internal interface INotification
     /// <summary>Plain text for people. It can quote log lines.</summary>
     string Body { get; }
 
-    /// <summary>To the web UI, for the first alert; "" without an external URL, or if it is too long.</summary>
+    /// <summary>A link to the first alert in the web UI; "" without an external URL, or if the link is too
+    /// long.</summary>
     string Link { get; }
 
     string ExternalUrl { get; }
@@ -36,7 +38,7 @@ internal interface INotification
     /// <summary>The labels that all messages about this incident share.</summary>
     IEnumerable<KeyValuePair<string, string>> GroupLabels { get; }
 
-    /// <returns>"" without an external URL.</returns>
+    /// <returns>A link to the alert in the web UI; "" without an external URL.</returns>
     string CreateLink(AlertRecord alert);
 
     string GetFingerprint(AlertRecord alert);

@@ -12,8 +12,8 @@ internal interface IReceiverType
     /// <summary>The value of <c>type</c>, in lower case.</summary>
     string Name { get; }
 
-    /// <summary>People read its messages, so it gets at most one a second, and only the latest severity of an alert.
-    /// Otherwise a program reads them, and identifies each alert by its labels.</summary>
+    /// <summary>True if people read the messages: the receiver gets at most one per second, and only the latest
+    /// severity of an alert. False if a program reads them, and identifies each alert by its labels.</summary>
     bool IsChat { get; }
 
     /// <summary>The host names of the public service. A receiver at one of them needs no <c>type</c>.</summary>
@@ -23,11 +23,12 @@ internal interface IReceiverType
     /// alerts again after <see cref="ResendMs"/>.</summary>
     bool GroupsAlerts => false;
 
-    /// <summary>Log text may go only into the body, and only as text.</summary>
+    /// <summary>Builds the HTTP request for a message. Log text may go only into the body, and only as plain
+    /// text.</summary>
     /// <param name="receiver">The name of the receiver.</param>
     /// <param name="url">The configured URL without its credentials. The method may change it.</param>
     HttpRequestMessage CreateRequest(string receiver, UriBuilder url, INotification message);
 
-    /// <returns>How long a failed response asks to wait; 0 if it does not say, or gives a date.</returns>
+    /// <returns>The delay in seconds that a failed response asks for; 0 if it gives none, or gives a date.</returns>
     double ReadRetrySeconds(Uri url, HttpResponseHeaders headers) => ReceiverHttp.ReadNumber(headers, "Retry-After");
 }

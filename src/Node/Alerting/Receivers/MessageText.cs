@@ -9,8 +9,8 @@ internal static partial class MessageText
 {
     public const int LinkLengthMax = 800;
 
-    /// <summary>The title and the body. Compatible servers can ignore the options that disable mentions, so a
-    /// zero-width space breaks them.</summary>
+    /// <summary>Joins the title and the body. Mentions such as @everyone are broken with a zero-width space, because
+    /// compatible servers can ignore the options that disable them.</summary>
     public static string Create(INotification message, int bytesMax) =>
         Fit(Mention().Replace($"{message.Title}\n{message.Body}", "@\u200b"), bytesMax);
 

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 
 namespace Weir.Node.Alerting.Receivers;
 
-/// <summary>The HTTP that receiver types share.</summary>
+/// <summary>HTTP helpers that the receiver types share.</summary>
 internal static class ReceiverHttp
 {
     public static HttpRequestMessage CreatePost(UriBuilder url, JsonNode body) =>
@@ -14,7 +14,7 @@ internal static class ReceiverHttp
     public static HttpRequestMessage CreatePost(UriBuilder url, string body, string mediaType = "text/plain") =>
         new(HttpMethod.Post, url.Uri) { Content = new StringContent(body, Encoding.UTF8, mediaType) };
 
-    /// <summary>Adds nothing for an empty value.</summary>
+    /// <summary>Adds a query parameter, unless its value is empty.</summary>
     public static void AddParameter(UriBuilder url, string name, string value)
     {
         var separator = url.Query.Length > 0 ? "&" : "";

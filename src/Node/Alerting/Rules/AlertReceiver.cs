@@ -22,24 +22,26 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType 
     /// <summary>The type in the hashes that writers of all releases compare, such as <c>Slack</c>.</summary>
     public string TypeId => char.ToUpperInvariant(type.Name[0]) + type.Name[1..];
 
-    /// <summary>A secret.</summary>
+    /// <summary>The receiver's URL, which must be treated as a secret.</summary>
     public Uri Url => url;
 
-    /// <summary>Equal on two writers if a message through either reaches the same people in the same form. A header or
-    /// a username can select a tenant, while passwords, certificates and proxies may differ.</summary>
+    /// <summary>A hash that is equal on two writers if a message through either reaches the same people in the same
+    /// form. It covers headers and the username, which can select a tenant, but not passwords, certificates or
+    /// proxies.</summary>
     public string Identity => AlertRule.Hash([
         Name, TypeId, url.AbsoluteUri, options.Body.Reveal(), options.Http.BasicAuth?.Username ?? "",
         .. options.Http.HttpHeaders.OrderBy(header => header.Key, StringComparer.Ordinal)
             .SelectMany(header => header.Value.Select(value => $"{header.Key}: {value.Reveal()}")),
     ]);
 
-    /// <summary>Null unless it is a webhook with a template.</summary>
+    /// <summary>The body template; null unless the receiver is a webhook with a <c>body</c>.</summary>
     public BodyTemplate? Body { get; private init; }
 
-    /// <summary>Whether it gets the findings of host checks. Its settings decide that before they use it.</summary>
+    /// <summary>Whether the receiver gets the findings of host checks. <see cref="AlertSettings"/> sets this before the
+    /// receiver is used.</summary>
     public bool TakesFindings { get; set; }
 
-    /// <summary>The same for the findings about Kubernetes workloads.</summary>
+    /// <summary>Whether the receiver gets the findings about Kubernetes workloads.</summary>
     public bool TakesWorkloads { get; set; }
 
     public TimeSpan GroupInterval => options.GroupInterval ?? TimeSpan.FromMinutes(5);
@@ -48,7 +50,7 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType 
     /// others announce their limits with status 429.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(type.IsChat ? 1 : 0);
 
-    /// <returns>Null after adding a fault.</returns>
+    /// <returns>Null if the options are invalid; a fault is then added to the list.</returns>
     public static AlertReceiver? Create(AlertReceiverOptions options, List<Fault> faults)
     {
         var fault = AlertFaults.ReceiverInvalid.Create(options.Name);
@@ -69,7 +71,7 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType 
         && !alert.IsUnrequested
         && _match.All(label => label.Value is { } pattern && Matches(alert, label.Key, pattern));
 
-    /// <summary>Whether it accepts at least some alerts of a rule.</summary>
+    /// <summary>Whether the receiver can accept at least some alerts of a rule.</summary>
     public bool MayAccept(AlertRule rule)
     {
         var named = rule.Expression.Scope.Tenants;

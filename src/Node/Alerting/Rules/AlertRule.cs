@@ -24,10 +24,10 @@ internal sealed record AlertRule(string Name, RuleExpression Expression)
 
     public Dictionary<string, AlertTemplate> Annotations { get; init; } = [];
 
-    /// <summary>It announces new kinds of errors, and has no alerts.</summary>
+    /// <summary>Whether the rule announces new kinds of errors as events, instead of raising alerts.</summary>
     public bool IsNew => Expression.Short?.IsNew == true;
 
-    /// <summary>When it fires, for people.</summary>
+    /// <summary>A human-readable description of when the rule fires.</summary>
     public string Condition => Expression.Short is not { } form ? Expression.Text.Trim()
         : form.IsNew ? $"each new kind: {form.Filter}"
         : $"{Amount.Of(form.Count, "line")} in {Amount.Time(form.Window)}"

@@ -31,7 +31,7 @@ internal sealed class AlertSettings
         Options = block ?? new AlertingOptions();
         if (Options.ExternalUrl.Length == 0)
             Options = Options with { ExternalUrl = CheckExternalUrl(getVariable(ExternalUrlVariable) ?? "") };
-        // The receivers of the block have not asked for fewer messages.
+        // The variable turns off problem alerts only if the block has no receivers, because those have not opted out.
         if (!Topics.HasFlag(NotifyTopics.Problems) && Options.Receivers.Count == 0)
             Options = Options with { Problems = AlertedProblems.None };
         HostChecks = Options.HostChecks ?? (Topics.HasFlag(NotifyTopics.Host) ? new HostCheckOptions() : null);
@@ -69,10 +69,12 @@ internal sealed class AlertSettings
     /// <summary>Null unless the findings of host checks are to be sent.</summary>
     public HostCheckOptions? HostChecks { get; }
 
-    /// <summary>The findings about Kubernetes workloads are sent only on a request of their own.</summary>
+    /// <summary>Whether findings about Kubernetes workloads are sent. They have to be requested separately from host
+    /// findings.</summary>
     public bool SendsWorkloads => Topics.HasFlag(NotifyTopics.Workloads) || HostChecks?.Workloads == true;
 
-    /// <summary>Writers compare it. "" if alerting is not configured.</summary>
+    /// <summary>A hash of the settings, which writers compare to detect differences; "" if alerting is not
+    /// configured.</summary>
     public string Digest { get; } = "";
 
     public bool IsConfigured => Digest.Length > 0;
@@ -81,7 +83,7 @@ internal sealed class AlertSettings
 
     public List<AlertReceiver> Receivers { get; } = [];
 
-    /// <summary>By id. Rules share equal counters.</summary>
+    /// <summary>The counters of all rules, by id. Rules share equal counters.</summary>
     public Dictionary<string, LineCounter> Counters { get; } = [];
 
     public List<Fault> Faults { get; } = [];
@@ -99,25 +101,27 @@ internal sealed class AlertSettings
     /// <summary>The details of those faults that have a place in a rule file.</summary>
     public Dictionary<Fault, Diagnostic> Diagnostics { get; } = [];
 
-    /// <summary>For validation only.</summary>
+    /// <summary>The warnings about rule files. Only validation shows them.</summary>
     public IEnumerable<Diagnostic> Warnings => _files.Values.SelectMany(file => file.Warnings);
 
-    /// <returns>Null for the short form.</returns>
+    /// <returns>The rule's position in its file; null for a rule in the short form.</returns>
     public SourcePlace? FindPlace(AlertRule rule) =>
         _files.TryGetValue(rule.File, out var file) && file.Places.TryGetValue(rule.Expression, out var place)
             ? place : null;
 
-    /// <summary>Labels from lines and templates are known only when an alert exists.</summary>
+    /// <summary>Checks the routing of actual alerts, because labels from lines and templates are known only once an
+    /// alert exists.</summary>
     /// <returns>The names of the log alerts that fire and that no receiver accepts.</returns>
     public IEnumerable<string> FindUnrouted(IEnumerable<AlertRecord> alerts) => alerts
         .Where(alert => alert.FiredAt > 0 && alert.Tenant.Length > 0 && !Receivers.Exists(one => one.Accepts(alert)))
         .Select(alert => alert.Name).Distinct();
 
-    /// <summary>An empty URL turns notifications off on purpose. An absent one is usually a missing secret.</summary>
+    /// <summary>Whether the notification variables are set except for the URL, which usually means a missing secret. An
+    /// empty URL is different: it turns notifications off on purpose.</summary>
     private static bool LacksOnlyUrl(Func<string, string?> getVariable) => getVariable(UrlVariable) is null
         && !string.IsNullOrEmpty(getVariable(TypeVariable)) && !string.IsNullOrEmpty(getVariable(NotifyOn.Variable));
 
-    /// <returns>"" if it is invalid.</returns>
+    /// <returns>The URL, or "" if it is invalid.</returns>
     private string CheckExternalUrl(string url)
     {
         if (url.Length == 0 || HttpAddress.TryParse(url, out _, out _)) return url;
@@ -175,7 +179,7 @@ internal sealed class AlertSettings
         }
     }
 
-    /// <param name="tenant">"" unless its folder names one.</param>
+    /// <param name="tenant">The tenant that the file's folder names; "" if there is none.</param>
     private void AddFile(string path, string tenant, RuleFile? file)
     {
         var scope = tenant.Length > 0 ? _scope.Override([tenant], "") : _scope;
@@ -217,7 +221,8 @@ internal sealed class AlertSettings
         Rules.Add(rule with { Id = id });
     }
 
-    /// <summary>The tenants take turns, so that the rules of one cannot displace those of another.</summary>
+    /// <summary>Rejects the rules beyond the limits. Rules are admitted round-robin by tenant, so that one tenant's
+    /// rules cannot displace another's.</summary>
     private void ApplyLimits()
     {
         var inTurn = Rules.GroupBy(rule => string.Join('\n', rule.Expression.Scope.Tenants))
@@ -242,7 +247,7 @@ internal sealed class AlertSettings
         Rules.RemoveAll(rule => !kept.Contains(rule.Id));
     }
 
-    /// <summary>Reports why a valid rule would tell nobody.</summary>
+    /// <summary>Adds warnings for a valid rule that would never notify anyone.</summary>
     private void Check(AlertRule rule)
     {
         var doubts = RuleLevels.Check(rule).ToList();

@@ -27,7 +27,7 @@ internal sealed partial class AlertTemplate
 
     public bool IsLiteral => _template is null;
 
-    /// <summary>It calls <c>query</c>, which fails when it is reached.</summary>
+    /// <summary>Whether the template calls <c>query</c>, which fails when it is executed.</summary>
     public bool UsesQuery { get; private init; }
 
     public static AlertTemplate CreateLiteral(string text) => new(text, null);
@@ -36,7 +36,7 @@ internal sealed partial class AlertTemplate
     public static AlertTemplate Quote(string text) =>
         Compile(text.Replace("{{", "{{\"{{\"}}", StringComparison.Ordinal), out _) ?? CreateLiteral("");
 
-    /// <returns>Null if it is invalid.</returns>
+    /// <returns>Null if the template is invalid.</returns>
     public static AlertTemplate? Compile(string text, out string error)
     {
         var (called, nowIsTime) = (new HashSet<string>(), false);
@@ -56,7 +56,8 @@ internal sealed partial class AlertTemplate
         }
     }
 
-    /// <summary>As in Prometheus, a failure becomes the text, and the alert still fires.</summary>
+    /// <summary>Executes the template. As in Prometheus, an error becomes the resulting text, and the alert still
+    /// fires.</summary>
     public string Expand(AlertData data, long nowMs)
     {
         if (_template is null) return FaultText.Cut(Text, AlertLimits.TextLengthMax);
@@ -78,7 +79,7 @@ internal sealed partial class AlertTemplate
     private static partial Regex MethodOfNow();
 }
 
-/// <summary>The dot of a template.</summary>
+/// <summary>The root value (<c>.</c>) of a template.</summary>
 internal sealed class TemplateRoot(SortedDictionary<string, object?> values) : ITemplateData
 {
     public bool TryGet(string name, out object? value) => values.TryGetValue(name, out value);

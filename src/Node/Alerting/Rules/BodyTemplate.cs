@@ -13,7 +13,7 @@ namespace Weir.Node.Alerting.Rules;
 /// can change the structure of the request.</summary>
 internal sealed partial class BodyTemplate(GoTemplate template)
 {
-    /// <summary>Of a message, and of its alerts.</summary>
+    /// <summary>The valid field names of a message and of its alerts.</summary>
     public static readonly string[] FieldNames =
     [
         "Version", "GroupKey", "TruncatedAlerts", "Status", "Receiver", "GroupLabels", "CommonLabels",
@@ -24,7 +24,7 @@ internal sealed partial class BodyTemplate(GoTemplate template)
     /// <summary>The result of <c>raw</c> or <c>toJson</c>, which is printed as it is.</summary>
     private sealed record RawText(string Text);
 
-    /// <returns>Null if it is invalid.</returns>
+    /// <returns>Null if the template is invalid.</returns>
     public static BodyTemplate? Compile(string text, out string error)
     {
         if (!GoTemplate.TryCompile(text, Find, out var compiled, out error)) return null;
@@ -33,8 +33,10 @@ internal sealed partial class BodyTemplate(GoTemplate template)
         return null;
     }
 
-    /// <param name="data">Its fields get a capital letter, as in Alertmanager's templates.</param>
-    /// <exception cref="TemplateException">It fails, or its result begins like JSON and is invalid.</exception>
+    /// <param name="data">The message. Its field names are capitalized for the template, as in Alertmanager's
+    /// templates.</param>
+    /// <exception cref="TemplateException">The template fails, or its result begins like JSON but is
+    /// invalid.</exception>
     public (string Text, bool IsJson) Expand(JsonObject data, long nowMs)
     {
         var written = new ArrayBufferWriter<byte>();
@@ -61,7 +63,8 @@ internal sealed partial class BodyTemplate(GoTemplate template)
         }
     }
 
-    /// <summary>Reads the text, because a trial message reaches only some of its branches.</summary>
+    /// <summary>Scans the template's source for unknown fields, because a test message would reach only some of its
+    /// branches.</summary>
     /// <returns>The first field that no message has; null if there is none.</returns>
     public string? FindUnknownField()
     {
@@ -110,7 +113,8 @@ internal sealed partial class BodyTemplate(GoTemplate template)
         json.ToDictionary(field => char.ToUpperInvariant(field.Key[0]) + field.Key[1..], field => Convert(field.Value)),
         StringComparer.Ordinal);
 
-    /// <summary>An object in a list has fields, and any other object has labels.</summary>
+    /// <summary>Converts JSON to template values. An object in a list becomes a set of fields, and any other object a
+    /// set of labels.</summary>
     private static object? Convert(JsonNode? node) => node switch
     {
         JsonArray list => list.Select(item => item is JsonObject fields ? ConvertFields(fields) : Convert(item))

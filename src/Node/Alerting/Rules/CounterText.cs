@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting.Rules;
 
-/// <summary>Writes a counter's expression so that spaces, comments, quotes, units and the order of matchers do not
-/// show. The result is only compared, never parsed.</summary>
+/// <summary>Normalizes a counter's expression, so that spaces, comments, quotes, units and the order of matchers make
+/// no difference. The result is only compared, never parsed.</summary>
 internal static partial class CounterText
 {
     public static string NormalizeFilter(string filter) => string.Join('\n', Term().Matches(filter));

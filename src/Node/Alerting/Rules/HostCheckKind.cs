@@ -4,12 +4,13 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Alerting.Rules;
 
 /// <summary>A host check, as the built-in rule whose alerts are its findings.</summary>
-/// <param name="Id">In the API.</param>
-/// <param name="Name">Of its alerts.</param>
-/// <param name="Label">Has the subject of a finding.</param>
+/// <param name="Id">The check's id in the API.</param>
+/// <param name="Name">The name of the check's alerts.</param>
+/// <param name="Label">The label that holds the subject of a finding.</param>
 internal sealed record HostCheckKind(HostCheck Check, string Id, string Name, string Label)
 {
-    /// <summary>Neither the id of a rule nor the code of a problem has a colon.</summary>
+    /// <summary>The prefix of a check's rule id. It cannot collide, because rule ids and problem codes have no
+    /// colon.</summary>
     private const string RulePrefix = "host:";
 
     public static IReadOnlyList<HostCheckKind> All { get; } =

@@ -10,7 +10,7 @@ public sealed record HostCheckOptions
     [Argument("disk_percent"), Range(Min = "1", Max = "100")]
     public int DiskPercent { get; init; } = 90;
 
-    /// <summary>The same for its inodes.</summary>
+    /// <summary>Like <c>disk_percent</c>, but for the file system's inodes.</summary>
     [Argument("inode_percent"), Range(Min = "1", Max = "100")]
     public int InodePercent { get; init; } = 90;
 

@@ -20,19 +20,19 @@ internal static class NotifyOn
     public static AlertRuleOptions ErrorRule { get; } =
         new() { Name = "NewError", Filter = "level>=error", IsNew = true };
 
-    /// <summary>Whether a rule of the block takes the place of <see cref="ErrorRule"/>, which would repeat it.
-    /// </summary>
+    /// <summary>Whether a rule in the <c>alerting</c> block replaces <see cref="ErrorRule"/>, which would duplicate its
+    /// messages.</summary>
     public static bool Replaces(AlertRuleOptions rule) =>
         rule.IsNew && (rule.Name == ErrorRule.Name || (rule.Filter == ErrorRule.Filter && rule.Tenants.Count == 0));
 
-    /// <param name="faults">Gets one for each unknown word.</param>
+    /// <param name="faults">Receives a fault for each unknown word.</param>
     public static NotifyTopics Parse(string? text, List<Fault> faults)
     {
         var topics = NotifyTopics.None;
         foreach (var word in (text ?? "").Split(Separators, StringSplitOptions.RemoveEmptyEntries).Distinct())
         {
             var index = Array.FindIndex(Words, known => known.Equals(word, StringComparison.OrdinalIgnoreCase));
-            // The word can be a misspelt "problems", and a mistake must not silence them.
+            // An unknown word could be a misspelt "problems", and a typo must not turn off problem alerts.
             topics |= index < 0 ? NotifyTopics.Problems : (NotifyTopics)(1 << index);
             if (index < 0)
                 faults.Add(NotificationFaults.UnknownTopic.Create(word).With("meant", Suggestion.Closest(word, Words)));

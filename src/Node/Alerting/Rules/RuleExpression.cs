@@ -8,8 +8,8 @@ using Weir.Routing.Expressions.LogQl;
 namespace Weir.Node.Alerting.Rules;
 
 /// <summary>The lines that a rule covers.</summary>
-/// <param name="Tenants">Empty for each tenant.</param>
-/// <param name="Destination">"" for the only one.</param>
+/// <param name="Tenants">Empty for every tenant.</param>
+/// <param name="Destination">The component whose lines are counted; "" if there is only one.</param>
 internal sealed record RuleScope(IReadOnlyList<string> Tenants, string Destination, bool KeepsExample)
 {
     public RuleScope Override(IReadOnlyList<string> tenants, string destination) => new(
@@ -17,13 +17,13 @@ internal sealed record RuleScope(IReadOnlyList<string> Tenants, string Destinati
 }
 
 /// <summary>A rule that fires when <paramref name="Count"/> lines match a search filter.</summary>
-/// <param name="By">The labels that get an alert for each of their values.</param>
+/// <param name="By">The labels to group by. Each combination of their values gets its own alert.</param>
 internal sealed record ShortForm(string Filter, int Count, TimeSpan Window, IReadOnlyList<string> By)
 {
     public bool IsNew { get; private init; }
 
-    /// <summary>A rule for new kinds of errors. Its window is how long a node keeps kinds that it cannot report.
-    /// </summary>
+    /// <summary>Creates a rule for new kinds of errors. Its window is how long a node keeps kinds that it cannot
+    /// report.</summary>
     public static ShortForm CreateNew(string filter) =>
         new(filter, 1, TimeSpan.FromMilliseconds(CountLimits.LateMsMax), []) { IsNew = true };
 }
@@ -44,7 +44,7 @@ internal sealed class RuleExpression
     private readonly LogQlQuery _outer;
     private int _position;
 
-    /// <exception cref="LogQlException">It is invalid, or cannot be counted on separate hosts.</exception>
+    /// <exception cref="LogQlException">The expression is invalid, or cannot be counted on separate hosts.</exception>
     public RuleExpression(string text, RuleScope scope)
     {
         (Text, Scope) = (text, scope);
@@ -54,7 +54,7 @@ internal sealed class RuleExpression
         Trend = RuleTrends.Find(query, DetectsAbsence);
     }
 
-    /// <summary>The short form.</summary>
+    /// <summary>Creates the expression of a rule in the short form.</summary>
     /// <exception cref="LogQlException">The filter is invalid.</exception>
     public RuleExpression(ShortForm rule, RuleScope scope)
     {
@@ -71,7 +71,7 @@ internal sealed class RuleExpression
 
     public string Text { get; }
 
-    /// <summary>Null for a rule of a rule file.</summary>
+    /// <summary>The short form that the expression was built from; null for a rule from a rule file.</summary>
     public ShortForm? Short { get; }
 
     public RuleTrend Trend { get; }
@@ -80,11 +80,11 @@ internal sealed class RuleExpression
 
     public IReadOnlyList<LineCounter> Counters => _counters;
 
-    /// <summary>Finds the lines of the first counter; "" without counters.</summary>
+    /// <summary>A search filter that finds the lines of the first counter; "" without counters.</summary>
     public string SearchFilter { get; private set; } = "";
 
-    /// <summary>It can fire in a tenant without lines, as with <c>absent_over_time</c>, <c>unless</c> or <c>&lt;</c>.
-    /// </summary>
+    /// <summary>Whether the rule can fire in a tenant without lines, as with <c>absent_over_time</c>, <c>unless</c> or
+    /// <c>&lt;</c>.</summary>
     public bool DetectsAbsence { get; private set; }
 
     /// <returns>A hash that is equal for counters that count the same lines, however they are written.</returns>
@@ -101,8 +101,8 @@ internal sealed class RuleExpression
         select new GroupValue(counter.Id, series, ParseGroup(series.Group), value.Value),
     ];
 
-    /// <returns>Gives the groups that a result with the given labels was computed from, the leftmost counter's first.
-    /// </returns>
+    /// <returns>A function that returns the groups from which a result with the given labels was computed, beginning
+    /// with those of the leftmost counter.</returns>
     public Func<IReadOnlyDictionary<string, string>, IEnumerable<GroupValue>> Index(List<GroupValue> groups)
     {
         var leaves = _keptLabels.ConvertAll(leaf => (
@@ -201,7 +201,8 @@ internal sealed class RuleExpression
         spec.Tenants.Add(Scope.Tenants);
         (spec.Destination, spec.KeepsExample) = (Scope.Destination, Scope.KeepsExample);
         spec.Id = AlertRule.Hash(spec.ToByteString().ToBase64());
-        spec.ListsDetails = spec.ListsKinds; // after the id, so that the kinds which a host of 0.5.0 holds still count
+        // set after the id is computed, so that the kinds held by a host of 0.5.0 still count
+        spec.ListsDetails = spec.ListsKinds;
         _fingerprints[spec.Id] = AlertRule.Hash(
             normalized, $"{spec.WindowMs} {spec.IsWithout} {string.Join(',', spec.By)}", spec.Destination,
             string.Join(',', spec.Tenants.Order(StringComparer.Ordinal)));
@@ -210,8 +211,8 @@ internal sealed class RuleExpression
         return new RangeQuery("sum_over_time", lines, TimeSpan.FromSeconds(1), TimeSpan.Zero);
     }
 
-    /// <summary>Finds the text of the next range expression. The syntax tree has no positions, but the same order.
-    /// </summary>
+    /// <summary>Finds the source text of the next range expression. The syntax tree has no positions, but its ranges
+    /// are in the same order as in the text.</summary>
     private (int Start, string Text) ReadText(string function)
     {
         var tokens = LogQlLexer.Scan(Text).SkipWhile(token => token.Position < _position).ToList();

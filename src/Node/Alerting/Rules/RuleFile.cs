@@ -50,7 +50,8 @@ internal sealed class RuleFile
     private List<YamlNode> ReadDocuments(SourceFile source) => PromtailYaml
         .ReadAll(ExpandedText.Unchanged(source), _diagnostics).FindAll(root => root is not YamlScalar { IsNull: true });
 
-    /// <summary>Objects without rules are skipped, because a manifest can have any others.</summary>
+    /// <summary>Reads a plain rule document or a Kubernetes object. Objects without rules are skipped, because a
+    /// manifest can contain other objects.</summary>
     private void ReadObject(YamlNode root)
     {
         var fields = root is YamlMap ? ReadMap(root) : [];
@@ -91,7 +92,8 @@ internal sealed class RuleFile
         }
     }
 
-    /// <summary>Also accepts a misspelt key, because its rules must not be skipped silently.</summary>
+    /// <summary>Whether a key belongs to a rule file. A misspelt <c>groups</c> counts too, so that its rules are not
+    /// skipped silently.</summary>
     private static bool IsRuleKey(string key) =>
         RuleKeys.Contains(key) || Suggestion.Closest(key, ["groups"]) is not null;
 
@@ -194,7 +196,7 @@ internal sealed class RuleFile
         return duration;
     }
 
-    /// <param name="known">The valid keys; none allows any.</param>
+    /// <param name="known">The valid keys. If it is empty, any key is valid.</param>
     private Dictionary<string, YamlNode> ReadMap(YamlNode? node, params string[] known)
     {
         var entries = Expect<YamlMap>(node, "a map")?.Entries ?? [];

@@ -17,7 +17,7 @@ internal static class RuleFileFinder
         return [.. files.DistinctBy(file => Path.Exists(file.Path) ? Path.GetFullPath(file.Path) : file.Path)];
     }
 
-    /// <summary>Like Loki, it takes every file in a tenant's folder, whatever its extension.</summary>
+    /// <summary>Lists every file in the tenants' folders, whatever its extension, as Loki does.</summary>
     private static List<(string, string)> FindTenantFiles(string folder, List<Fault> faults)
     {
         var files = Walk($"{folder}/*/*", faults).FindAll(path => !IsHidden(folder, path));
@@ -52,7 +52,8 @@ internal static class RuleFileFinder
         }
     }
 
-    /// <summary>A mounted ConfigMap has each file again in <c>..data</c>, and editors leave copies.</summary>
+    /// <summary>Whether a path is hidden or an editor's backup. A mounted ConfigMap has a second copy of each file in
+    /// <c>..data</c>.</summary>
     private static bool IsHidden(string folder, string path) =>
         path.EndsWith('~') || Path.GetRelativePath(folder, path).Split('/').Any(name => name.StartsWith('.'));
 

@@ -6,11 +6,12 @@ namespace Weir.Node.Alerting.Rules;
 /// <summary>Predicts the labels of a rule's alerts, to find the receivers that can get them.</summary>
 internal static class RuleLabels
 {
-    /// <summary>The labels of a new error. Its id is that of <c>weir errors</c>.</summary>
+    /// <summary>The labels of a new error. The value of <c>ErrorKind</c> is the id that <c>weir errors</c>
+    /// shows.</summary>
     public const string Service = "service", ErrorKind = ErrorKindId.Field;
 
-    /// <summary>The project or namespace of a new error that another one has had first. It is not called
-    /// <c>namespace</c>, because existing routes and silences would begin to match.</summary>
+    /// <summary>The label with the project or namespace of a new error that first occurred in another scope. It is not
+    /// called <c>namespace</c>, because existing routes and silences would begin to match.</summary>
     public const string Scope = "scope";
 
     /// <returns>The value that the label has on every alert of the rule: "" if it is missing, and null if it depends on
@@ -24,7 +25,8 @@ internal static class RuleLabels
         if (rule.IsNew && name == Scope) return null;
         if (rule.Expression.Short is { } form) return form.By.Contains(name) ? null : "";
 
-        // Lines can have any label, but a rule that expects a severity from them names it.
+        // Lines can have any label, but a rule that expects a severity label from its lines mentions it in the
+        // expression.
         var text = rule.Expression.Text;
         var mayBeOnLines = name != "severity" || text.Contains(name, StringComparison.Ordinal);
         return MayKeep(LogQlParser.Parse(text), name, mayBeOnLines) ? null : "";

@@ -2,17 +2,18 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting.Rules;
 
-/// <summary>What further lines can do to a rule that fires.</summary>
+/// <summary>Whether additional lines can stop a rule's condition from holding. This decides how missing counts are
+/// handled.</summary>
 internal enum RuleTrend : byte
 {
-    /// <summary>They cannot prevent it, as with a count above a threshold.</summary>
+    /// <summary>More lines cannot end the condition, as with a count above a threshold.</summary>
     Monotone,
 
-    /// <summary>They can, but it divides ranges of equal length and offset, so a part of the window is a fair sample.
-    /// </summary>
+    /// <summary>More lines can end the condition, but the rule divides ranges of equal length and offset, so a part of
+    /// the window is a fair sample.</summary>
     Ratio,
 
-    /// <summary>They can, as with absence or a comparison of two windows.</summary>
+    /// <summary>More lines can end the condition, as with absence or a comparison of two windows.</summary>
     Any,
 }
 
@@ -22,7 +23,8 @@ internal static class RuleTrends
     /// <summary>How the values react to further lines. With the first three, no series disappears.</summary>
     private enum Slope : byte { Constant, Rising, Falling, Ratio, Unknown }
 
-    /// <param name="detectsAbsence">A ratio with a fallback value can then fire without any line.</param>
+    /// <param name="detectsAbsence">Whether the rule detects absence. A ratio with a fallback value can then fire
+    /// without any line.</param>
     public static RuleTrend Find(LogQlQuery query, bool detectsAbsence) => GetSlope(query) switch
     {
         Slope.Unknown => RuleTrend.Any,

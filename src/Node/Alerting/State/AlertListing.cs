@@ -5,9 +5,9 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Alerting.State;
 
 /// <summary>A copy of the alerts and silences.</summary>
-/// <param name="Active">Pending and firing.</param>
-/// <param name="Resolved">The oldest first.</param>
-/// <param name="Silences">By id, with those that have ended.</param>
+/// <param name="Active">The pending and firing alerts.</param>
+/// <param name="Resolved">The resolved alerts, oldest first.</param>
+/// <param name="Silences">The silences by id, including those that have ended.</param>
 internal sealed record AlertListing(
     IReadOnlyList<AlertRecord> Active, IReadOnlyList<AlertRecord> Resolved,
     IReadOnlyDictionary<string, SilenceRecord> Silences, IReadOnlyList<CountingNode> MissingNodes)
@@ -32,7 +32,8 @@ internal sealed record AlertListing(
     /// <summary>The new kinds of errors that wait for the next summary of their service.</summary>
     public long WithheldKinds { get; init; }
 
-    /// <summary>Leaves out the alerts of settings that the node no longer has.</summary>
+    /// <summary>Keeps only the findings of host checks, because other alerts come from settings that the node no longer
+    /// has.</summary>
     public AlertListing SelectFindings() => Empty with
     {
         Active = [.. Active.Where(HostCheckKind.IsFinding)], Resolved = [.. Resolved.Where(HostCheckKind.IsFinding)],

@@ -5,8 +5,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.State;
 
-/// <summary>Adds the alerts of one writer's state to another's, with what each receiver was told. The target keeps its
-/// own counts, rules and pending alerts. Both states must have the times of the same clock.</summary>
+/// <summary>Merges the alerts of one writer's state into another's, including which receivers were notified. The target
+/// keeps its own counts, rules and pending alerts. The times of both states must refer to the same clock.</summary>
 /// <seealso href="docs/formats/alerts.md"/>
 internal sealed class AlertMerge
 {
@@ -21,7 +21,8 @@ internal sealed class AlertMerge
 
     /// <param name="target">Its records are changed in place, because a message with them may be in flight.</param>
     /// <param name="source">Must not be used afterwards.</param>
-    /// <param name="isTargetLive">The target is being evaluated, so its last save says nothing about its age.</param>
+    /// <param name="isTargetLive">Whether the target is being evaluated, and so is up to date whenever it was last
+    /// saved.</param>
     public AlertMerge(AlertMemory target, AlertMemory source, bool isTargetLive, long now)
     {
         _target = target.Snapshot;
@@ -31,10 +32,12 @@ internal sealed class AlertMerge
         _now = now;
     }
 
-    /// <summary>How far a receiver has followed an alert. Of two records, the further one counts.</summary>
+    /// <summary>How far a receiver has been notified about an alert. When two records are merged, the more advanced
+    /// value wins.</summary>
     private enum Progress { AwaitsFiring, NeedsNothing, KnowsFiring, KnowsEnd }
 
-    /// <returns>A line for each alert that fires or is owed to a receiver. States that agree have equal sets.</returns>
+    /// <returns>A description of each alert that fires or still needs a notification. States that agree return equal
+    /// sets.</returns>
     public static HashSet<string> DescribeOpen(AlertSnapshot snapshot) =>
     [
         .. from alert in Incidents.ListFired(snapshot).Concat(snapshot.Events)
@@ -71,7 +74,8 @@ internal sealed class AlertMerge
 
     private static long GetEnd(AlertRecord alert) => IsFiring(alert) ? long.MaxValue : alert.ResolvedAt;
 
-    /// <returns>With the time of the last message in which the receiver got the alert as firing.</returns>
+    /// <returns>The receiver's progress, and the time of the last message that reported the alert to it as
+    /// firing.</returns>
     private static (long ToldAt, Progress Progress) GetProgress(AlertRecord alert, string receiver)
     {
         var isOpen = IsFiring(alert) || alert.Owed.Contains(receiver);
@@ -79,9 +83,9 @@ internal sealed class AlertMerge
         return (alert.ToldAt.GetValueOrDefault(receiver), isOpen ? Progress.KnowsFiring : Progress.KnowsEnd);
     }
 
-    /// <summary>Joins two records of one incident. It has ended if either says so. A receiver is owed the end again if
-    /// the other writer has repeated the firing since.</summary>
-    /// <param name="resolvedAt">Of the other record.</param>
+    /// <summary>Merges two records of one incident. The incident has ended if either record says so. The resolution is
+    /// sent again to a receiver to which the other writer has since repeated the firing.</summary>
+    /// <param name="resolvedAt">When the other record was resolved; 0 if it still fires.</param>
     private static void Join(AlertRecord alert, AlertRecord other, long resolvedAt)
     {
         var receivers = alert.Notified.Union(alert.Owed).Union(other.Notified).Union(other.Owed).ToList();
@@ -105,8 +109,8 @@ internal sealed class AlertMerge
         }
     }
 
-    /// <summary>Before a firing alert ends: a receiver that knows only its predecessor must learn of the end too.
-    /// </summary>
+    /// <summary>Prepares a firing alert for its end: receivers that know only its predecessor must get the resolution
+    /// too.</summary>
     private static void IncludePredecessor(AlertRecord alert)
     {
         if (IsFiring(alert)) alert.Notified.Add(alert.Owed.Except(alert.Notified).ToList());
@@ -180,7 +184,7 @@ internal sealed class AlertMerge
             {
                 if (_outdated.Contains(alert) && !_outdated.Contains(earlier))
                 {
-                    // It has nothing to add, but its end can still concern the next one.
+                    // The outdated alert adds nothing, but it may still overlap the next one.
                     if (!IsFiring(alert) && alert.ResolvedAt > GetEnd(earlier)) previous[severity] = alert;
                     continue;
                 }
@@ -207,13 +211,14 @@ internal sealed class AlertMerge
         return incidents;
     }
 
-    /// <summary>Two writers have each fired the same alert, which a receiver sees as one.</summary>
+    /// <summary>Merges the incidents of two writers that each fired the same alert, which a receiver sees as
+    /// one.</summary>
     private void JoinConcurrent(AlertRecord alert, AlertRecord earlier)
     {
-        // Both are outdated if two writers have joined them already, and have each kept the other one.
+        // Both are outdated if two writers have already merged them, and each has kept a different one.
         if (!_outdated.Remove(alert) && _outdated.Contains(earlier))
         {
-            // What it has told the receivers is settled, but its end still ends the alert that has replaced it.
+            // The outdated record's notifications are settled, but its end still resolves the alert that replaced it.
             if (IsFiring(earlier)) return;
             earlier.Notified.Clear();
             earlier.Owed.Clear();
@@ -226,8 +231,8 @@ internal sealed class AlertMerge
         Join(alert, earlier, earlier.ResolvedAt);
     }
 
-    /// <summary>The other writer has resolved the alert. If its condition still holds here, it fires again at once.
-    /// </summary>
+    /// <summary>Keeps an alert that the other writer has resolved as pending, so that it fires again at once if its
+    /// condition still holds here.</summary>
     private void KeepPendingTime(AlertRecord alert)
     {
         if (HostCheckKind.IsFinding(alert) || _target.Active.ContainsKey(alert.Key)) return;
@@ -238,8 +243,9 @@ internal sealed class AlertMerge
         };
     }
 
-    /// <summary>Only the evaluator gives up on a receiver. The limit here is for an evaluator of an older release,
-    /// which never takes the queue of the other writers.</summary>
+    /// <summary>Replaces a list of alerts, keeping the history and those that await a notification. Normally only the
+    /// evaluator drops notifications. The limit here is for an evaluator of an older release, which never takes over
+    /// the other writers' queue.</summary>
     private void Store(IList<AlertRecord> list, IEnumerable<AlertRecord> oldestFirst, int historyMax, int queuedMax)
     {
         list.Clear();

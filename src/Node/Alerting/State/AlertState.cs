@@ -8,8 +8,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.State;
 
-/// <summary>The one owner of the alerts, silences and counts. Others get copies, and change them only through its
-/// methods, which do no I/O. On a writer that does not evaluate, it holds a replica. Any thread.</summary>
+/// <summary>Owns the alerts, silences and counts. Callers get copies, and make changes only through its methods, which
+/// do no I/O. On a writer that does not evaluate, it holds a replica. Thread-safe.</summary>
 internal sealed class AlertState
 {
     /// <summary>With the hosts' own delay, a kill then loses at most 10 s of counts.</summary>
@@ -36,7 +36,8 @@ internal sealed class AlertState
         _memory.Kinds.Merge(stored.Kinds?.Recent ?? []);
         _self = self;
         _clock = new ClockWatch(time);
-        // A clock that was set back meanwhile shows in a save from the future. One that was set forward is a downtime.
+        // A save time in the future means that the clock was set back. A clock that was set forward looks like a
+        // downtime.
         var now = ReadClock();
         var skewMs = CountCollector.GetSkewMs(_memory.SavedAt, now);
         if (skewMs < 0) _memory.Shift(skewMs);
@@ -76,8 +77,8 @@ internal sealed class AlertState
         Wake.Set();
     }
 
-    /// <summary>Nobody has asked for host notifications before they included units. A writer that joins a fleet
-    /// replaces this with the fleet's state.</summary>
+    /// <summary>Enables notifications about systemd units on new storage, where host notifications cannot predate them.
+    /// A writer that joins a fleet replaces this with the fleet's state.</summary>
     public void NoteNewStorage()
     {
         lock (_gate) _memory.Snapshot.SendsUnitFindings = true;
@@ -93,7 +94,7 @@ internal sealed class AlertState
         lock (_gate) (_isEvaluating, _evaluator) = (false, null);
     }
 
-    /// <summary>Runs one round of the term.</summary>
+    /// <summary>Runs one evaluation round.</summary>
     public RoundOutput Evaluate(LogDestinations destinations, RoundInput input)
     {
         lock (_gate)
@@ -137,7 +138,7 @@ internal sealed class AlertState
     }
 
     /// <summary>Records that a receiver has accepted a message, or has rejected one with a single update.</summary>
-    /// <param name="rejection">Null if it has accepted the message.</param>
+    /// <param name="rejection">Null if the receiver accepted the message.</param>
     public void NoteAnswer(AlertReceiver receiver, DueMessage message, Fault? rejection = null)
     {
         lock (_gate)
@@ -236,7 +237,8 @@ internal sealed class AlertState
         }
     }
 
-    /// <param name="isLast">The term ends, and its successor must know until when it has observed.</param>
+    /// <param name="isLast">This node's term as the evaluator is ending, and its successor must know until when it has
+    /// observed.</param>
     /// <param name="hasFailed">The last save has failed.</param>
     /// <returns>The snapshot if it is time to save it; otherwise null.</returns>
     public byte[]? TakeChanges(bool isLast = false, bool hasFailed = false)
@@ -262,7 +264,8 @@ internal sealed class AlertState
         lock (_gate) return _memory.Serialize();
     }
 
-    /// <returns>The kinds of errors if they have to be saved, which is before the snapshot; otherwise null.</returns>
+    /// <returns>The serialized kinds of errors if they need saving; otherwise null. Save them before the
+    /// snapshot.</returns>
     public byte[]? TakeKinds(bool hasFailed = false)
     {
         lock (_gate)
@@ -278,7 +281,8 @@ internal sealed class AlertState
         lock (_gate) return _memory.Kinds.Write().ToByteArray();
     }
 
-    /// <param name="isSaved">They come from this node's file, and not from another writer.</param>
+    /// <param name="isSaved">True if the kinds come from this node's file, and false if they come from another
+    /// writer.</param>
     public void MergeKinds(StoredKinds other, bool isSaved)
     {
         if (other.Format > KindMemory.Format) return; // after a downgrade, the services learn again
@@ -296,7 +300,7 @@ internal sealed class AlertState
 
     /// <summary>Merges the alerts and silences of another writer. A replica takes everything else from the newer state.
     /// </summary>
-    /// <param name="sentAt">By the other writer's clock; 0 if it did not say.</param>
+    /// <param name="sentAt">The time by the other writer's clock; 0 if it was not sent.</param>
     public void Merge(AlertSnapshot other, bool isFromEvaluator, long sentAt)
     {
         lock (_gate)
@@ -358,8 +362,8 @@ internal sealed class AlertState
     private RuleSet GetRules(long now) => _rules?.IsCurrent(_settings, now) == true
         ? _rules : _rules = new RuleSet(_settings, _memory.Snapshot, now);
 
-    /// <summary>After a step of the clock, everything keeps its age, and a new term begins without a downtime.
-    /// </summary>
+    /// <summary>Reads the clock. After a clock step, it shifts the stored times so that everything keeps its age, and
+    /// begins a new term without a downtime.</summary>
     private long ReadClock()
     {
         var now = _clock.Read(out var stepMs);

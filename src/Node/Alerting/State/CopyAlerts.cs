@@ -5,15 +5,16 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.State;
 
-/// <summary>A writer and its copy both notify, and an operator may stop either one. So they tell each other their open
-/// alerts, and the one that remains takes over those of the other. Any thread.</summary>
+/// <summary>Handles duplicates of a writer, which have the same identity. Both send notifications, and an operator may
+/// stop either one. So they exchange their open alerts, and the remaining writer takes over those of the other.
+/// Thread-safe.</summary>
 /// <seealso href="docs/formats/alerts.md"/>
 internal sealed class CopyAlerts
 {
     private const int Format = 1;
     private const int CopiesMax = 8;
 
-    /// <summary>Of one list. It is enough for about 1,000 alerts.</summary>
+    /// <summary>The size limit for one list of open alerts. It is enough for about 1,000 alerts.</summary>
     private const int BytesMax = 1 << 20;
 
     private readonly Lock _gate = new();
@@ -52,7 +53,7 @@ internal sealed class CopyAlerts
         return open;
     }
 
-    /// <summary>Exchanges the lists while this writer evaluates.</summary>
+    /// <summary>Exchanges the lists of open alerts with duplicates of this writer, while it is the evaluator.</summary>
     public void Follow(CopyWatch watch, AlertState state)
     {
         watch.ReadAlerts = () => state.IsEvaluating ? ListOpen(state).ToByteString() : null;
@@ -93,7 +94,8 @@ internal sealed class CopyAlerts
         return abandoned;
     }
 
-    /// <summary>Call it after saving the snapshot, which has the alerts that were taken.</summary>
+    /// <summary>Saves the lists. Call this after saving the snapshot, which contains the alerts from
+    /// <see cref="TakeAbandoned"/>.</summary>
     public void Save()
     {
         lock (_gate)

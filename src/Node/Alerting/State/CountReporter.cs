@@ -51,8 +51,8 @@ internal sealed class CountReporter
     public Fault? Fault => _file.Fault
         ?? (_time.GetUtcNow() - _uncounted?.Since < UncountedShownFor ? _uncounted : null);
 
-    /// <summary>A node of a fleet that has no counters keeps its first lines, until it hears from the evaluator.
-    /// </summary>
+    /// <summary>Makes a fleet node that has no counters yet buffer its first lines, until it hears from the
+    /// evaluator.</summary>
     public void ExpectCounters()
     {
         lock (_gate)
@@ -126,7 +126,8 @@ internal sealed class CountReporter
             Describe(report, isRepeat);
             (bytes, _isAsked, _sentAt) = (report.ToByteString(), false, _time.GetTimestamp());
 
-            // Counts reach the disk only while they are stuck. Once there, they must be saved with their report's id.
+            // Counts are written to disk only while they cannot be delivered. From then on, they must be saved with
+            // their report's id.
             stored.Counters = _counters;
             if (isRepeat || isLast || _saved.Pending.Count > 0)
             {

@@ -10,13 +10,13 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
 {
     private const int PartBytes = 1 << 20;
 
-    /// <summary>Repairs a copy that was lost with a link while nothing else changes.</summary>
+    /// <summary>The state is resent this often, which repairs a replica whose update was lost with a link.</summary>
     private const long RepeatMs = 60_000;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, List<byte>> _incoming = [];
 
-    /// <summary>The writers that have told of older kinds of errors than this one has.</summary>
+    /// <summary>The writers that have reported an older generation of the error kinds than this writer has.</summary>
     private HashSet<string> _behind = [];
 
     private HashSet<(string Id, DateTimeOffset StartedAt)> _peers = [];
@@ -70,7 +70,8 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
         await SendPartsAsync([.. _peers], saved, header, part => new() { Snapshot = part });
     }
 
-    /// <summary>A writer that cannot be reached is new in the next round, and gets everything.</summary>
+    /// <summary>Sends the content in parts. An unreachable writer is removed from the peers, so that it counts as new
+    /// in the next round and gets the full state.</summary>
     private async Task SendPartsAsync(
         List<(string Id, DateTimeOffset StartedAt)> peers, byte[] content, SnapshotPart header,
         Func<SnapshotPart, AlertControl> wrap)

@@ -15,7 +15,8 @@ internal sealed class SilenceBackup(IStateFile file, AlertState state)
 
     public Fault? Fault => file.Fault;
 
-    /// <summary>Adds the silences that the state lacks. Those that have ended since the backup stay ended.</summary>
+    /// <summary>Adds the backed-up silences that the state lacks. Those that have ended since the backup stay
+    /// ended.</summary>
     public void Restore()
     {
         var loaded = file.Load(StoredSilences.Parser);

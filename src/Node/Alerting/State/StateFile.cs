@@ -19,8 +19,8 @@ internal interface IStateFile
     void Write(byte[] content);
 }
 
-/// <summary>A protobuf message in a file, after its CRC-32. A disk failure becomes a fault, and alerting continues
-/// from memory.</summary>
+/// <summary>Stores a protobuf message in a file, preceded by its CRC-32. A disk failure becomes a fault, and alerting
+/// continues from memory.</summary>
 internal sealed class StateFile(string path, TimeProvider time) : IStateFile
 {
     private static readonly TimeSpan ResetShownFor = TimeSpan.FromHours(1);

@@ -1,7 +1,7 @@
 namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>One entry of <c>depends_on</c>, which Compose writes into a label of each container.</summary>
-/// <param name="Service">In the same project.</param>
+/// <param name="Service">The name of a service in the same project.</param>
 internal readonly record struct ComposeDependency(string Service, string Condition)
 {
     public bool AwaitsHealth => Condition == "service_healthy";

@@ -43,12 +43,12 @@ internal static class ContainerConditions
         if (record.HasContainer(removed.GetServiceKey())) return null;
         if (isPruned) return Removed;
 
-        // A removal on purpose ends the trouble, but is no evidence that a service which has failed is fine.
+        // An intentional removal ends the failure, but does not prove that a failed service is healthy.
         var isAwaited = record.Expects(removed) && now - removed.RemovedAt < ServiceHistory.ReplacementWithinMs;
         return isAwaited && before is not (NotBack or Unknown) ? Removed : null;
     }
 
-    /// <summary>Returns why its last start has failed.</summary>
+    /// <summary>Returns why the container's last start failed.</summary>
     public static string GetCause(ContainerDetails? details) => CauseText.Shorten(details.GetStartError());
 
     private static bool HasCrashReason(InstancePart part) => part.ExitReason is "crashed" or "out_of_memory";

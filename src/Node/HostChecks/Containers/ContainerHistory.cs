@@ -5,16 +5,17 @@ using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>The recent crashes and kills of one engine's containers, and which of them are unhealthy. It decides
-/// without I/O or a clock. One caller at a time.</summary>
+/// <summary>Tracks the recent crashes and out-of-memory kills of one engine's containers, and which of them are
+/// unhealthy. It uses no I/O and no clock. Not thread-safe.</summary>
 internal sealed class ContainerHistory(EngineRecord record)
 {
-    /// <summary>Of each collection. A crash loop adds some 15 incidents in ten minutes.</summary>
+    /// <summary>The limit for each collection. A crash loop adds about 15 incidents in ten minutes.</summary>
     private const int EntriesMax = 4096;
 
     private readonly Dictionary<string, ContainerOwner> _unhealthy = [];
 
-    /// <summary>Docker reports only changes of health, so the present state comes from a list.</summary>
+    /// <summary>Sets the unhealthy containers from a container list, because Docker's events report only changes of
+    /// health.</summary>
     public void TakeList(IEnumerable<ContainerListResponse> containers)
     {
         _unhealthy.Clear();
@@ -47,7 +48,7 @@ internal sealed class ContainerHistory(EngineRecord record)
         }
     }
 
-    /// <summary>Forgets what no longer counts.</summary>
+    /// <summary>Removes expired incidents, and summarizes the rest.</summary>
     /// <returns>A reading for each check and service.</returns>
     public List<HostReading> Read(DateTimeOffset now)
     {
@@ -74,7 +75,7 @@ internal sealed class ContainerHistory(EngineRecord record)
     public IEnumerable<long> ListLoopEnds() =>
         CrashLoopEnds.ListLoops(record).Select(loop => CrashLoopEnds.FindEnd(record, loop)).OfType<long>();
 
-    /// <param name="incidents">Of one check and service.</param>
+    /// <param name="incidents">The incidents of one check and service.</param>
     private static HostReading CreateReading(List<IncidentRecord> incidents, long now)
     {
         var latest = incidents[^1];
@@ -99,8 +100,9 @@ internal sealed class ContainerHistory(EngineRecord record)
         return ServiceJudge.CreateReading(run, now, isConnected: true);
     }
 
-    /// <summary>In a crash loop, the error of the latest run is often still on its way, as in a multiline stage. The
-    /// run before it counts too, if that has crashed with the same version.</summary>
+    /// <summary>Returns the start of the period from which an error may be quoted. In a crash loop, the latest run's
+    /// error has often not arrived yet, as with a multiline stage. So the previous run is included, if it crashed with
+    /// the same version.</summary>
     private static long GetQuotedStart(List<IncidentRecord> incidents)
     {
         var latest = incidents[^1];
@@ -109,7 +111,8 @@ internal sealed class ContainerHistory(EngineRecord record)
         return (previous ?? latest).RunStartedAt;
     }
 
-    /// <summary>An incident lies in the future if the clock was set back.</summary>
+    /// <summary>Whether an incident is within its window, in either direction: it lies in the future if the clock was
+    /// set back.</summary>
     private static bool IsRecent(IncidentRecord incident, DateTimeOffset now)
     {
         if (incident.Check != HostCheck.Memory) return CrashLoop.IsInWindow(incident.At, now.ToUnixTimeMilliseconds());

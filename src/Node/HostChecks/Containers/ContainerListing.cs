@@ -8,8 +8,8 @@ namespace Weir.Node.HostChecks.Containers;
 /// <summary>A container as the engine lists it, as the node reports it, and as the node has recorded it.</summary>
 internal sealed record ListedContainer(ContainerListResponse Listed, InstancePart Part, ContainerRecord? Known)
 {
-    /// <summary>Whether its condition depends on its details. A start that fails has no event, and changes at most
-    /// the exit code in the list.</summary>
+    /// <summary>Whether the container must be inspected to determine its condition. A failed start has no event, and
+    /// changes at most the exit code in the list.</summary>
     public bool IsUnclear => Listed.IsRunning() ? ContainerConditions.HasJustCrashed(Part)
         : Listed.State == "created" || Listed.GetExitCode() != Known?.ExitCode;
 }
@@ -24,15 +24,15 @@ internal sealed class ContainerListing
     /// a rollback by hand.</summary>
     private readonly HashSet<string> _causes;
 
-    /// <summary>Why the replacements that are overdue have not started, by their names.</summary>
+    /// <summary>Why each overdue replacement container has not started, by container name.</summary>
     private readonly Dictionary<string, string> _unstarted = [];
 
     private readonly EngineRecord _record;
     private readonly long _now;
     private readonly bool _isPodman;
 
-    /// <param name="all">The newest first.</param>
-    /// <param name="record">A copy, which this changes.</param>
+    /// <param name="all">All containers of the engine, newest first.</param>
+    /// <param name="record">A copy of the engine's record, which this class modifies.</param>
     public ContainerListing(IReadOnlyList<ContainerListResponse> all, EngineRecord record, long now, bool isPodman)
     {
         _record = record;

@@ -6,8 +6,8 @@ using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Keeps the containers of an <see cref="EngineRecord"/> up to date, from events and from looks at the engine.
-/// It has no I/O and no clock. One caller at a time.</summary>
+/// <summary>Keeps the containers of an <see cref="EngineRecord"/> up to date, from the engine's events and from polls
+/// of its container list. It uses no I/O and no clock. Not thread-safe.</summary>
 internal sealed class ContainerLives(EngineRecord record)
 {
     public const int ContainersMax = 4096;
@@ -18,7 +18,8 @@ internal sealed class ContainerLives(EngineRecord record)
     private readonly ServiceHistory _services = new(record);
     private readonly ServiceEvents _events = new(record);
 
-    /// <summary>The containers with an event since the look began, which is therefore outdated for them.</summary>
+    /// <summary>The containers that have had an event since the current poll began. The poll's result is outdated for
+    /// them.</summary>
     private readonly HashSet<string> _changed = [];
 
     /// <summary>The containers that this connection found stopped, apparently by a shutdown.</summary>
@@ -31,7 +32,7 @@ internal sealed class ContainerLives(EngineRecord record)
 
     public RemovedContainers Removed { get; } = new(record);
 
-    /// <summary>Call it before the containers are listed.</summary>
+    /// <summary>Starts a poll. Call this before the containers are listed.</summary>
     public void BeginLook(long now)
     {
         _changed.Clear();
@@ -77,8 +78,8 @@ internal sealed class ContainerLives(EngineRecord record)
         Update(look.At);
     }
 
-    /// <summary>The engine has replayed the last known event. Docker keeps events only in memory, so it has not
-    /// restarted.</summary>
+    /// <summary>Records that the engine replayed the last known event. Docker keeps events only in memory, so this
+    /// proves that it has not restarted.</summary>
     public void NoteSameEngine()
     {
         foreach (var container in _shutDown.Where(container => container.Phase == ContainerPhase.ShutDown))
@@ -145,14 +146,15 @@ internal sealed class ContainerLives(EngineRecord record)
         return true;
     }
 
-    /// <summary>Docker has no event for its own shutdown, and none for a start that fails.</summary>
-    /// <returns>When the engine has to be asked; null while nothing is open.</returns>
+    /// <summary>Schedules the next poll. Polls are needed because Docker has no event for its own shutdown, and none
+    /// for a failed start.</summary>
+    /// <returns>When the engine has to be polled; null if nothing needs confirmation.</returns>
     public long? FindNextLook() => record.Containers.Values.Min(container => container.Phase switch
     {
         ContainerPhase.Stopping => container.PhaseSince + PhaseRules.ConfirmAfterMs,
         ContainerPhase.Created when IsAwaited(container) =>
             Math.Max(container.PhaseSince, _lookedAt) + PhaseRules.ConfirmAfterMs,
-        // The watch gets no event for a pause, so the engine has to confirm a shortfall.
+        // The watch gets no event for a pause, so a poll has to confirm that the container still does not work.
         _ when container.PendingSince > 0 && container.MayBeService() => GetConfirmationAt(container),
         _ => (long?)null,
     });
@@ -167,7 +169,8 @@ internal sealed class ContainerLives(EngineRecord record)
         ContainerShortfalls.NoteState(container, "", at);
     }
 
-    /// <returns>Shortly before its finding is due, and then once a minute.</returns>
+    /// <returns>When to poll for a pending container: shortly before its finding is due, and then once a
+    /// minute.</returns>
     private long GetConfirmationAt(ContainerRecord pending)
     {
         var dueAt = pending.PendingSince + (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds;
@@ -211,7 +214,7 @@ internal sealed class ContainerLives(EngineRecord record)
         container.Version ??= Deploys.CreateVersion(listed.Image, listed.ImageID, listed.Labels);
         var phase = PhaseRules.Decide(container, listed, look, record.LeftAt);
         var code = listed.GetExitCode();
-        // The replacement of a server has come and gone unseen, and may have ended by itself.
+        // The replacement of a server has started and exited without being observed, and may have ended by itself.
         if (phase == ContainerPhase.Ended && container.Phase == ContainerPhase.Created && code == "0"
             && ServiceRoles.IsServer(record, container))
             phase = ContainerPhase.Unexplained;

@@ -11,13 +11,14 @@ namespace Weir.Node.HostChecks.Containers;
 /// <param name="Container">"" for a Swarm service, each of whose tasks is a container with a new name.</param>
 internal sealed record ContainerOwner(OwnerKind Kind, string Service, string Project, string Container)
 {
-    /// <summary>The same for all containers of a service.</summary>
+    /// <summary>The service's key, which is the same for all its containers.</summary>
     public ServiceKey Key => new(Project, Service);
 
     public static string GetName(ContainerListResponse container) =>
         container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID;
 
-    /// <summary>Unlike <see cref="Project"/>, also that of a run of Compose.</summary>
+    /// <summary>Returns the Compose project from the labels. Unlike <see cref="Project"/>, it is also set for a
+    /// container of <c>docker compose run</c>.</summary>
     public static string GetProject(ContainerListResponse container) =>
         container.Labels?.TryGetValue("com.docker.compose.project", out var project) == true ? project ?? "" : "";
 
@@ -31,8 +32,9 @@ internal sealed record ContainerOwner(OwnerKind Kind, string Service, string Pro
     public static ContainerOwner Find(Message message) =>
         Find(message.Actor?.Attributes, message.FindAttribute("name") ?? message.GetContainerId());
 
-    /// <summary>Compose gives the container of a <c>pre_start</c> hook only some labels of its service. A container of
-    /// <c>docker run</c> inherits the same ones from an image that Compose has built.</summary>
+    /// <summary>Whether a container has only some of a Compose service's labels. That applies to the container of a
+    /// <c>pre_start</c> hook, and to a <c>docker run</c> container that inherits them from an image that Compose has
+    /// built.</summary>
     public static bool IsBesideService(IDictionary<string, string>? labels) =>
         labels?.ContainsKey("com.docker.compose.version") == true && !labels.ContainsKey("com.docker.compose.oneoff")
         && !labels.ContainsKey("com.docker.compose.container-number")

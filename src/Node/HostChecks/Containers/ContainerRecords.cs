@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Questions about the stored containers.</summary>
+/// <summary>Extension methods that query the stored container records.</summary>
 internal static class ContainerRecords
 {
     /// <inheritdoc cref="ContainerOwner.Key"/>
@@ -15,7 +15,8 @@ internal static class ContainerRecords
     public static bool HasFailed(this ContainerRecord container) => container.Phase is ContainerPhase.Crashed
         or ContainerPhase.FailedToStart or ContainerPhase.Lost or ContainerPhase.ShutDown or ContainerPhase.Unexplained;
 
-    /// <summary>Whether it belongs to a Compose service, or has a restart policy or an unknown one.</summary>
+    /// <summary>Whether the container belongs to a Compose service, or is standalone and is not known to lack a restart
+    /// policy.</summary>
     public static bool MayBeService(this ContainerRecord container) => container.Kind == OwnerKind.Compose
         || (container.Kind == OwnerKind.None && !container.LacksRestartPolicy);
 

@@ -5,11 +5,12 @@ using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Tells the lines of one run from those of the runs before and after it, which have the same labels. Times
-/// are on the engine's clock, as those of the lines are.</summary>
+/// <summary>Tracks when each run of a container began and ended, to separate its lines from those of other runs, which
+/// have the same labels. Times are on the engine's clock, like the timestamps of the lines.</summary>
 internal static class ContainerRuns
 {
-    /// <summary>The journal stamps a line when it arrives. Docker waits at least this long before a restart.</summary>
+    /// <summary>How late a line's timestamp may be after the exit, because the journal stamps a line on arrival. Docker
+    /// waits at least this long before a restart.</summary>
     private const long LateLineMsMax = 100;
 
     /// <summary>A container can log before the engine reports its start, so its run counts from the previous exit. For

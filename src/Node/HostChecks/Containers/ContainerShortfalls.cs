@@ -5,8 +5,8 @@ using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Finds the wanted containers that do not work, and that <see cref="OutageRules"/> does not explain. It has
-/// no I/O and no clock.</summary>
+/// <summary>Finds containers that should work but do not, in the cases that <see cref="OutageRules"/> does not cover.
+/// It uses no I/O and no clock.</summary>
 internal static class ContainerShortfalls
 {
     public const string AwaitingHealth = "running (health: starting)";
@@ -16,11 +16,11 @@ internal static class ContainerShortfalls
     public static bool IsKnownState(string? state) => state is "created" or "running" or "paused" or "restarting"
         or "removing" or "exited" or "configured" or "initialized" or "stopping" or "stopped";
 
-    /// <summary>Whether it runs, and its health check has neither passed nor failed.</summary>
+    /// <summary>Whether the container runs, and its health check has neither passed nor failed yet.</summary>
     public static bool IsAwaitingHealth(ContainerListResponse listed) =>
         listed.State == "running" && GetHealth(listed) is not ("" or "healthy" or "unhealthy");
 
-    /// <summary>Call it after the phase was updated.</summary>
+    /// <summary>Records the pending state of a listed container. Call this after its phase was updated.</summary>
     public static void NoteListed(ContainerRecord container, ContainerListResponse listed, EngineLook look)
     {
         // Without systemd's timers, Podman never runs a health check.
@@ -32,7 +32,7 @@ internal static class ContainerShortfalls
         NoteFirstCheck(container, look.Details.GetValueOrDefault(listed.ID), look.At);
     }
 
-    /// <summary>Call it after the state was noted.</summary>
+    /// <summary>Records when the first health check is overdue. Call this after <see cref="NoteState"/>.</summary>
     /// <param name="details">Null if the container was not inspected.</param>
     public static void NoteFirstCheck(ContainerRecord container, ContainerDetails? details, long at)
     {
@@ -49,7 +49,7 @@ internal static class ContainerShortfalls
         else if (container.PendingSince == 0 || container.PendingSince > at) container.PendingSince = at;
     }
 
-    /// <returns>Also those that have not lasted yet.</returns>
+    /// <returns>All shortfalls, including those that have not yet lasted long enough to be a finding.</returns>
     public static IEnumerable<Outage> List(EngineRecord record)
     {
         var wanted = record.Containers.Values.Where(container => container.MayBeService() && record.Expects(container));
@@ -57,7 +57,7 @@ internal static class ContainerShortfalls
         {
             var running = service.Where(container => container.Phase == ContainerPhase.Running).ToList();
             var condition = running.Count > 0 ? ServiceCondition.Stalled : ServiceCondition.NoneReady;
-            // A container that had already ended when the node first watched is only listed.
+            // A container that had already ended when the node began watching is listed, but is no finding.
             foreach (var container in service.Where(known => known.IsUp() || known.PhaseSince > record.Since))
             {
                 var outage = new Outage(
@@ -74,11 +74,12 @@ internal static class ContainerShortfalls
     private static long GetFailingSince(ContainerRecord pending) => Math.Max(
         pending.PendingSince, pending.FirstCheckOverdueAt - (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds);
 
-    /// <returns>What a status such as <c>Up 2 hours (healthy)</c> has in its last parentheses, or "".</returns>
+    /// <returns>The text in the last parentheses of a status such as <c>Up 2 hours (healthy)</c>, or "".</returns>
     private static string GetHealth(ContainerListResponse running) =>
         running.Status?.Split('(', ')') is [.., var health, ""] ? health : "";
 
-    /// <summary>A container of another version was replaced.</summary>
+    /// <summary>Whether a failed container is a replica of a running one. A failed container of another version was
+    /// replaced, and does not count.</summary>
     private static bool IsLostReplica(ContainerRecord container, List<ContainerRecord> running) =>
         container.Phase is ContainerPhase.Crashed or ContainerPhase.FailedToStart or ContainerPhase.Lost
         && running.Exists(other => container.HasVersion(other.Version));

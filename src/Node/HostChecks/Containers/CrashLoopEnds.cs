@@ -15,7 +15,7 @@ internal static class CrashLoopEnds
     public static bool IsRepeat(IncidentRecord crash, IncidentRecord later) =>
         crash.Container == later.Container && Deploys.IsKnownSame(crash.Version, later.Version);
 
-    /// <returns>Null if they count until they are too old.</returns>
+    /// <returns>When the crash loop ends early; null if the crashes count until they expire.</returns>
     public static long? FindEnd(EngineRecord record, List<IncidentRecord> crashes)
     {
         var latest = crashes[^1];
@@ -39,7 +39,8 @@ internal static class CrashLoopEnds
 
     private static ServiceKey GetServiceKey(IncidentRecord incident) => new(incident.Project, incident.Service);
 
-    /// <returns>Since when all its running containers have had another version; null if they have not.</returns>
+    /// <returns>Since when all running containers of the service have had a version other than the crashed one; null if
+    /// they do not.</returns>
     private static long? FindReplacement(EngineRecord record, IncidentRecord crash)
     {
         var running = record.Containers.Values
@@ -50,7 +51,8 @@ internal static class CrashLoopEnds
         return areAllNew ? running.Max(container => container.PhaseSince) : null;
     }
 
-    /// <returns>When its last container was removed; null if it has one, or if a prune has removed that.</returns>
+    /// <returns>When the service's last container was removed; null if it still has one, or if a prune removed
+    /// it.</returns>
     private static long? FindRemoval(EngineRecord record, IncidentRecord crash)
     {
         var key = GetServiceKey(crash);
@@ -59,7 +61,8 @@ internal static class CrashLoopEnds
         return removedAt > 0 && !isPruned ? removedAt : null;
     }
 
-    /// <summary>Between two successive crashes of one instance: a run, and the delay before its start.</summary>
+    /// <summary>Returns the longest time between two successive crashes of one instance, which is a run plus its
+    /// restart delay.</summary>
     private static long GetLongestInterval(List<IncidentRecord> crashes)
     {
         var previous = new Dictionary<string, IncidentRecord>();

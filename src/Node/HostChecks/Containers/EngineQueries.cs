@@ -18,7 +18,8 @@ internal static class EngineQueries
         engine.ListContainersAsync(all: false, new Dictionary<string, IReadOnlyList<string>> { [filter] = [value] },
             cancel);
 
-    /// <summary>Podman leaves the result of a health check out of the status, but can filter by it.</summary>
+    /// <summary>Appends the health to the status of Podman's containers. Podman omits it from the status, but can
+    /// filter by it.</summary>
     public static async Task AddHealthAsync(
         this DockerEngine engine, IReadOnlyList<ContainerListResponse> containers, CancellationToken cancel)
     {

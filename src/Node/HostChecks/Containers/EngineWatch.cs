@@ -10,23 +10,24 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Follows the events of one container engine, and keeps its record. It has a stream of its own, so that it
-/// depends neither on the targets of a component nor on backpressure. Any thread.</summary>
+/// <summary>Follows the events of one container engine, and keeps its record. It has its own event stream, so that it
+/// depends neither on the targets of a component nor on backpressure. Thread-safe.</summary>
 internal sealed class EngineWatch : IServicePlatform
 {
-    /// <summary>In one look.</summary>
+    /// <summary>The limit on containers inspected in one poll.</summary>
     private const int InspectedMax = 512;
 
-    /// <summary>The newest ones. They must leave room for the real findings in a report.</summary>
+    /// <summary>The limit on reported exits without a known cause; the newest are kept. They must leave room for real
+    /// findings in a report.</summary>
     private const int UnexplainedMax = HostCheckLimits.ReadingsMax / 2;
 
-    /// <summary>The events of this time share a write and a look.</summary>
+    /// <summary>Events within this period share one write of the record and one poll.</summary>
     private static readonly TimeSpan UpdateGap = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>The engine replays past events for at most this long after a stream has opened, or after the
-    /// previous one.</summary>
+    /// <summary>Events count as replayed if they arrive within this time after the stream opened, or after the previous
+    /// replayed event.</summary>
     private static readonly TimeSpan ReplayWithin = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -47,7 +48,7 @@ internal sealed class EngineWatch : IServicePlatform
     private volatile bool _isLookRequested;
 
     /// <param name="changed">Is set when the readings have changed.</param>
-    /// <param name="folder">Has the record; null keeps it only in memory.</param>
+    /// <param name="folder">The folder for the record file; null keeps the record only in memory.</param>
     public EngineWatch(string address, HttpClientOptions http, Signal changed, TimeProvider time, string? folder = null)
     {
         _http = http;
@@ -67,7 +68,7 @@ internal sealed class EngineWatch : IServicePlatform
     /// <summary>Is called at once when there may be a new deploy.</summary>
     public Action? Deployed { get; init; }
 
-    /// <summary>Of the host's system bus; null asks none.</summary>
+    /// <summary>The socket of the host's D-Bus system bus; null if the bus is not to be queried.</summary>
     public string? BusSocket { get; init; }
 
     public bool HasConnected => _hasConnected;
@@ -115,7 +116,7 @@ internal sealed class EngineWatch : IServicePlatform
         }
     }
 
-    /// <summary>Somebody has seen a change for which the engine has no event.</summary>
+    /// <summary>Requests a poll, after a caller has noticed a change for which the engine has no event.</summary>
     public void RequestLook()
     {
         _isLookRequested = true;
@@ -199,7 +200,8 @@ internal sealed class EngineWatch : IServicePlatform
         await LookAsync(engine, isFirst: true, cancel);
         // Podman keeps its events on disk, with one for each health check.
         if (engine.Kind == EngineKind.Podman && !_hasConnected) _latest = Math.Max(_latest, CrashWindowStart);
-        // A look ends with the stream, because systemd's socket would keep its request for the next engine.
+        // Polls are cancelled with the stream, because systemd's socket would queue a pending request for the next
+        // engine process.
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Task[] loops =
             [ReadEventsAsync(engine, opened, both.Token), UpdateRecordAsync(both.Token), ConfirmStopsAsync(both.Token)];
@@ -267,7 +269,8 @@ internal sealed class EngineWatch : IServicePlatform
             .Any(known => (known.HasFailed() || known.IsReplacement) && known.Project == project);
     }
 
-    /// <summary>It does not wait for the next look, because a reboot can follow a stop at once.</summary>
+    /// <summary>Confirms that container stops were planned, by checking that the engine still accepts connections. It
+    /// does not wait for the next poll, because a reboot can follow a stop at once.</summary>
     private async Task ConfirmStopsAsync(CancellationToken cancel)
     {
         while (true)
@@ -286,12 +289,13 @@ internal sealed class EngineWatch : IServicePlatform
             }
             catch (IOException)
             {
-                // The engine may be shutting down, so the next look decides.
+                // The engine may be shutting down, so the next poll decides.
             }
         }
     }
 
-    /// <summary>Saves the record, and asks the engine what its events leave open. It sleeps on a quiet host.</summary>
+    /// <summary>Saves the record, and polls the engine when its events leave a state uncertain. On a quiet host, the
+    /// loop sleeps.</summary>
     private async Task UpdateRecordAsync(CancellationToken cancel)
     {
         while (true)

@@ -11,7 +11,7 @@ internal static class FirstHealthCheck
     /// <summary>Covers the default timeout of 30 s, and the delay of the event with the result.</summary>
     private const long GraceMs = TimeSpan.MillisecondsPerMinute;
 
-    /// <param name="details">Of a container whose health is "starting".</param>
+    /// <param name="details">The details of a container whose health is "starting".</param>
     /// <param name="now">Limits the start time, because the clock of a remote engine can be ahead.</param>
     /// <returns>When the first check is overdue, in milliseconds since the epoch; 0 if a check has already run.
     /// </returns>

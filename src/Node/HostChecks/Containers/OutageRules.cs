@@ -9,7 +9,8 @@ internal static class OutageRules
     /// <summary>After a boot, the services of a project can start one after another.</summary>
     private const long StartGapMsMax = 60_000, StartsMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>Whether a stop around a shutdown was reported for a day.</summary>
+    /// <summary>Whether a container that stopped around a shutdown has been reported for a day, after which the stop
+    /// counts as intended.</summary>
     public static bool IsTakenAsMeant(ContainerRecord container, long now) =>
         container.Phase == ContainerPhase.ShutDown && now - container.PhaseSince >= TimeSpan.MillisecondsPerDay;
 

@@ -16,7 +16,7 @@ internal static class PhaseRules
     /// <summary>Docker gives this exit code to a container that it finds dead at its own start.</summary>
     private const string LostCode = "255";
 
-    /// <summary>Whether it ran when it was last seen, or until just before.</summary>
+    /// <summary>Whether the container was running when it was last seen, or had only just stopped.</summary>
     public static bool WasUp(ContainerRecord? known) =>
         known is not null && (known.IsUp() || known.Phase == ContainerPhase.Stopping);
 
@@ -43,7 +43,8 @@ internal static class PhaseRules
         var code = listed.GetExitCode();
         var finishedAt = details?.GetFinishedAt() ?? default;
         var hasEngineRestarted = look.IsFirst && WasUp(known) && details is not null && !HasSurvivor(look, finishedAt);
-        // Whatever its restart policy: Docker takes any signal of `docker kill` for a stop by hand.
+        // This applies whatever the restart policy, because Docker treats any signal from `docker kill` as a manual
+        // stop.
         if (hasEngineRestarted && known.Phase == ContainerPhase.Running && code == LostCode) return ContainerPhase.Lost;
         // Docker would have started it again, unless somebody had stopped it.
         var policy = details?.HostConfig?.RestartPolicy?.Name;
@@ -57,7 +58,8 @@ internal static class PhaseRules
         return isKnownExit ? known.Phase : DecideUnseenExit(known, code, details);
     }
 
-    /// <summary>A container that has run through that time shows that the engine did not shut down then.</summary>
+    /// <summary>Whether some container has been running since before that time, which proves that the engine did not
+    /// shut down then.</summary>
     private static bool HasSurvivor(EngineLook look, DateTimeOffset at) =>
         look.Details.Values.Any(other => other.State?.Running == true && other.GetStartedAt() < at);
 

@@ -2,11 +2,13 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>The stops that count as planned once the engine has answered a new connection. Docker sends the event
-/// <c>stop</c> in its own shutdown too, but has closed its API by then. No I/O, and one caller at a time.</summary>
+/// <summary>Tracks container stops, which count as planned once the engine has accepted a new connection after them.
+/// Docker also sends <c>stop</c> events during its own shutdown, but has closed its API by then. It uses no I/O, and is
+/// not thread-safe.</summary>
 internal sealed class PlannedStops(EngineRecord record)
 {
-    /// <summary>The time of the event, by container. It can come before or after the exit.</summary>
+    /// <summary>The time of the <c>stop</c> event, by container id. The event can come before or after the
+    /// exit.</summary>
     private readonly Dictionary<string, long> _stoppedAt = [];
 
     public void Clear() => _stoppedAt.Clear();
@@ -22,7 +24,7 @@ internal sealed class PlannedStops(EngineRecord record)
     /// <returns>The times of the stops, by container.</returns>
     public Dictionary<string, long> ListUnconfirmed() => _stoppedAt.Where(IsUnconfirmed).ToDictionary();
 
-    /// <param name="stops">As they were listed before the connection was opened.</param>
+    /// <param name="stops">The result of <see cref="ListUnconfirmed"/> from before the connection was opened.</param>
     public void Confirm(Dictionary<string, long> stops)
     {
         foreach (var (id, _) in stops.Intersect(ListUnconfirmed()))

@@ -6,7 +6,7 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Keeps the <see cref="EngineRecord"/> of one engine across restarts. One writer at a time.</summary>
-/// <param name="folder">Null keeps nothing.</param>
+/// <param name="folder">The folder of the file; null disables storing.</param>
 /// <seealso href="docs/formats/service-record.md"/>
 internal sealed class RecordFile(string? folder, string address)
     : ChecksumFile(folder, $"services-{XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(address)):x16}")
