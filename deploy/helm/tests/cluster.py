@@ -99,6 +99,11 @@ def tag_image(*names):
     run(f'{CLUSTER} images tag --force ' + ' '.join(f'docker.io/library/{name}' for name in names))
 
 
+def save_example(page, text, name):
+    examples = re.findall(r'```yaml\n(.*?)```', (ROOT / 'docs' / page).read_text(), re.DOTALL)
+    Path(name).write_text(next(example for example in examples if text in example))
+
+
 def start_workload():
     run(f'kubectl apply -f {TESTS}/workload.yaml')
     wait_for_rollout('shop')

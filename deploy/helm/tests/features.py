@@ -5,18 +5,13 @@ import re
 import time
 from pathlib import Path
 
-from cluster import (CHART, COUNTS, ROOT, eventually, expect_each_once, expect_healthy, expect_output, expect_stream,
-                     find_numbered_lines, list_pods, prepare_cluster, read_streams, run, run_steps, start_workload,
-                     upgrade)
+from cluster import (CHART, COUNTS, eventually, expect_each_once, expect_healthy, expect_output, expect_stream,
+                     find_numbered_lines, list_pods, prepare_cluster, read_streams, run, run_steps, save_example,
+                     start_workload, upgrade)
 
 CLIENT = 'kubectl -n shop exec -i daemonset/ticker --'
 LISTENERS = 'weir-agent.weir.svc'
 WEB_UI = 'http://weir-ui.weir.svc:12345'
-
-
-def save_example(page, text, name):
-    examples = re.findall(r'```yaml\n(.*?)```', (ROOT / 'docs' / page).read_text(), re.DOTALL)
-    Path(name).write_text(next(example for example in examples if text in example))
 
 
 def start_static_pod():
