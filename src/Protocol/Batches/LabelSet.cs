@@ -82,7 +82,10 @@ public sealed class LabelSet : IEquatable<LabelSet>
 
     public override int GetHashCode() => (int)Hash;
 
-    public override string ToString() => Encoding.UTF8.GetString(Stream);
+    /// <summary>The text of <see cref="Stream"/>, but with invalid names in quotes. Positions are stored under it.
+    /// </summary>
+    public override string ToString() => Encoding.UTF8.GetString(
+        Array.TrueForAll(_labels, label => LabelText.IsName(label.Name)) ? Stream : RenderStream(quotesNames: true));
 
     private byte[] RenderSeries()
     {
@@ -91,12 +94,12 @@ public sealed class LabelSet : IEquatable<LabelSet>
         return fields;
     }
 
-    private byte[] RenderStream()
+    private byte[] RenderStream(bool quotesNames = false)
     {
         var text = _text ??= new ArrayBufferWriter<byte>(1024);
         text.ResetWrittenCount();
         var shown = Array.Exists(_labels, IsHidden) ? Array.FindAll(_labels, label => !IsHidden(label)) : _labels;
-        LabelText.Write(shown, text);
+        LabelText.Write(shown, text, quotesNames);
         return text.WrittenSpan.ToArray();
 
         static bool IsHidden(Label label) => label.Name.StartsWith(HiddenPrefix, StringComparison.Ordinal);

@@ -25,14 +25,20 @@ public static class LabelText
 
     /// <summary>Writes labels in the order given. The caller must sort them by name if a stream's identity depends on
     /// the text. A name that is invalid in Loki is quoted, as in Prometheus.</summary>
-    public static void Write(ReadOnlySpan<Label> labels, IBufferWriter<byte> text)
+    public static void Write(ReadOnlySpan<Label> labels, IBufferWriter<byte> text) =>
+        Write(labels, text, quotesNames: true);
+
+    /// <param name="quotesNames">False for a push. An invalid name is then percent-encoded, so that Loki rejects the
+    /// stream. Loki 3.6 would accept a quoted name, and then fail every query that matches the stream.</param>
+    internal static void Write(ReadOnlySpan<Label> labels, IBufferWriter<byte> text, bool quotesNames)
     {
         text.Write("{"u8);
         for (var i = 0; i < labels.Length; i++)
         {
             if (i > 0) text.Write(", "u8);
             if (IsName(labels[i].Name)) Encoding.UTF8.GetBytes(labels[i].Name, text);
-            else WriteQuoted(labels[i].Name, text);
+            else if (quotesNames) WriteQuoted(labels[i].Name, text);
+            else Encoding.UTF8.GetBytes(Uri.EscapeDataString(labels[i].Name), text);
             text.Write("="u8);
             WriteQuoted(labels[i].Value, text);
         }

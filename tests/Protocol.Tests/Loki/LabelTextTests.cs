@@ -98,6 +98,19 @@ public sealed class LabelTextTests
         });
     }
 
+    // Loki 3.6 stores a stream with a quoted name, and then fails the queries that match it.
+    [Theory]
+    [InlineData("container-name", """{container-name="v"}""", """{"container-name"="v"}""")]
+    [InlineData("a=\"1\", b", """{a%3D%221%22%2C%20b="v"}""", """{"a=\"1\", b"="v"}""")]
+    public void An_invalid_name_is_pushed_without_quotes_and_shown_with_them(string name, string pushed, string shown)
+    {
+        var labels = new LabelSets().Of([new Label(name, "v")]);
+
+        Assert.Equal(pushed, Encoding.UTF8.GetString(labels.Stream));
+        Assert.False(Parse(pushed, out _));
+        Assert.Equal(shown, labels.ToString());
+    }
+
     private bool Parse(string text, out string fault) =>
         LabelText.TryParse(Encoding.UTF8.GetBytes(text), _labels, out fault);
 

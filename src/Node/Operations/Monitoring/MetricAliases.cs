@@ -22,6 +22,7 @@ internal static class MetricAliases
 
     private static readonly (string Own, string Alias)[] OfPromtail =
     [
+        ("loki_process_dropped_lines_total", "logentry_dropped_lines_total"),
         ("loki_source_docker_target_entries_total", "promtail_docker_target_entries_total"),
         ("loki_source_docker_target_parsing_errors_total", "promtail_docker_target_parsing_errors_total"),
         ("loki_source_file_file_bytes_total", "promtail_file_bytes_total"),

@@ -14,11 +14,16 @@ internal sealed class LabelNameCheck : IConfigurationCheck
             foreach (var body in component.Body.All)
             {
                 if (body.Name is "stage.labels" or "stage.static_labels") ExamineMap(body, "values", findings);
-                if (body.Name == "rule" && component.Name == "loki.relabel" && IsPlain(body.Text("target_label")))
+                if (body.Name == "rule" && RelabelsLines(component) && IsPlain(body.Text("target_label")))
                     CheckName(body.Text("target_label"), body.PlaceOf("target_label"), findings);
             }
         }
     }
+
+    /// <summary>The rules of <c>discovery.relabel</c> can also be for a scrape, whose names may be any text.</summary>
+    private static bool RelabelsLines(ComponentView component) => component.Name == "loki.relabel"
+        || (component.Name == "discovery.relabel" && component.UsedBy.Exists(user =>
+            user.Name == "local.file_match" || user.Name.StartsWith("loki.", StringComparison.Ordinal)));
 
     private static bool IsPlain(string target) => target.Length > 0 && !target.Contains('$', StringComparison.Ordinal);
 

@@ -57,7 +57,11 @@ internal static class ServerFields
         new("graceful_shutdown_timeout", Missed) { Hint = "undelivered data stays in the spool at shutdown" },
         new("external_url", Missed) { Default = "" },
         new("health_check_target", Missed) { Hint = "/-/ready reports component readiness", Default = "true" },
-        new("enable_runtime_reload", Missed) { Hint = "POST /-/reload and SIGHUP always reload", Default = "false" },
+        new("enable_runtime_reload", Missed)
+        {
+            Hint = "SIGHUP and `weir reload` always reload; from outside, POST /-/reload needs the admin token",
+            Default = "false",
+        },
         .. WithoutEffect,
     ];
 }
