@@ -263,6 +263,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         foreach (var link in await _page.Locator("nav a").AllAsync())
         {
             await link.ClickAsync();
+            await Expect(link).ToHaveAttributeAsync("aria-current", "page"); // or the heading is the previous screen's
             await Expect(_page.Locator("h1")).ToBeVisibleAsync();
             await Expect(_page.Locator("[aria-busy]")).ToHaveCountAsync(0);
             var faults = await _page.EvaluateAsync<string[]>(
