@@ -3,13 +3,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>Notices that the clock was set back, whenever it is asked. Any thread.</summary>
+/// <summary>Detects that the wall clock was set back. The check runs whenever <see cref="Shown"/> is read.
+/// Thread-safe.</summary>
 internal sealed class ClockWatch(TimeProvider time)
 {
-    /// <summary>Time synchronisation corrects less than this without harm.</summary>
+    /// <summary>Smaller steps are harmless corrections by time synchronisation, and are ignored.</summary>
     private static readonly TimeSpan StepMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>By then its new time is what counts.</summary>
+    /// <summary>How long a step is reported. After that, the clock's new time is accepted as correct.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
@@ -19,7 +20,7 @@ internal sealed class ClockWatch(TimeProvider time)
     private DateTimeOffset _setBackAt;
     private long _noticedAt;
 
-    /// <summary>Empty while all is well.</summary>
+    /// <summary>The fault for a clock that was set back; empty if there is none.</summary>
     public IReadOnlyList<ComponentState> Shown
     {
         get
@@ -41,7 +42,7 @@ internal sealed class ClockWatch(TimeProvider time)
         (_clock, _lookedAt) = (clock, looked);
         if (_behind > TimeSpan.Zero && time.GetElapsedTime(_noticedAt, looked) >= ShownFor) _behind = TimeSpan.Zero;
         if (step.Duration() < StepMin) return;
-        // Set forward again, it is right again.
+        // A later step forward cancels a step back.
         _behind = _behind - step > TimeSpan.Zero ? _behind - step : TimeSpan.Zero;
         if (step < TimeSpan.Zero) (_setBackAt, _noticedAt) = (clock, looked);
     }

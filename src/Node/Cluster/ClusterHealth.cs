@@ -5,18 +5,18 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>What is wrong between this node and the others, and what it holds for nobody, as components that are not
-/// healthy. Empty while all is well.</summary>
-/// <param name="broker">Null: there is none.</param>
+/// <summary>Reports a duplicate node id, orphaned lanes and broker faults as unhealthy components.</summary>
+/// <param name="broker">Null if the node uses no broker.</param>
 /// <param name="hasTwin">Whether another node has this node's id.</param>
-/// <param name="lanes">Those of this node and of its shards.</param>
+/// <param name="lanes">Lists the lanes of this node and of its shards.</param>
 internal sealed class ClusterHealth(
     Func<BrokerStatus>? broker, Func<bool> hasTwin, Func<IEnumerable<LaneStatus>> lanes, TimeProvider time)
 {
-    /// <summary>Orphaned lanes that are named.</summary>
+    /// <summary>The maximum number of orphaned lanes that are reported.</summary>
     private const int OrphansMax = 10;
 
-    /// <summary>A connection that is made again, or made at the start, is no trouble yet.</summary>
+    /// <summary>A connection may be down for this long, at the start or while it reconnects, before that is
+    /// reported.</summary>
     public static readonly TimeSpan GraceMax = TimeSpan.FromSeconds(5);
 
     public IReadOnlyList<ComponentState> Shown
@@ -36,7 +36,8 @@ internal sealed class ClusterHealth(
         }
     }
 
-    /// <summary>Nothing is lost, but somebody has to decide.</summary>
+    /// <summary>Reports orphaned lanes with a backlog. No data is lost, but an operator has to decide where it
+    /// goes.</summary>
     private IEnumerable<ComponentState> Orphans() => lanes()
         .Where(lane => lane is { State: LaneState.Orphaned, BacklogFragments: > 0 })
         .GroupBy(lane => LanePauses.IdOf(lane.Lane)).Take(OrphansMax).Select(lane =>

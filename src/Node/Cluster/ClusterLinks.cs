@@ -13,33 +13,33 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>What ties a node to others; a node alone has none of it.</summary>
-/// <param name="Messages">Between nodes.</param>
-/// <param name="Broker">How the broker is.</param>
-/// <param name="Shards">Those of this node.</param>
-/// <param name="ShardCount">Into how many a destination is parted.</param>
+/// <summary>The objects that connect a node to the rest of its fleet. A standalone node uses the defaults.</summary>
+/// <param name="Messages">Carries messages between nodes.</param>
+/// <param name="Broker">Reads the status of the broker.</param>
+/// <param name="Shards">The shards that this node owns.</param>
+/// <param name="ShardCount">The number of shards per destination.</param>
 internal sealed record ClusterLinks(
     INodeMessages? Messages = null, Func<BrokerStatus>? Broker = null, IShardOwners? Shards = null, int ShardCount = 0)
 {
     public IReadOnlyList<string> Roles { get; init; } = [NodeSelf.Agent, NodeSelf.Writer];
 
-    /// <summary>Reads the broker's dead letters, given the destinations that there may be some of; null: there is no
-    /// broker.</summary>
+    /// <summary>Creates the reader of the broker's dead letters from a function that lists the destinations. Null if
+    /// there is no broker.</summary>
     public Func<Func<IEnumerable<string>>, IBrokerDeadLetters>? Letters { get; init; }
 
-    /// <summary>What this node did with fragments of others; null: there is no broker.</summary>
+    /// <summary>Records what this node did with the fragments of other nodes. Null if there is no broker.</summary>
     public IHandoverLedger? Handovers { get; init; }
 
-    /// <summary>What people call the node.</summary>
+    /// <summary>The node's display name.</summary>
     public string Name { get; init; } = HostName.Short;
 
-    /// <summary>The node's id in its fleet; null: that of its spool.</summary>
+    /// <summary>The node's id in its fleet. If null, the id stored in its spool is used.</summary>
     public string? Id { get; init; }
 
-    /// <summary>It is a host or a writer of a cluster, and what waits for an endpoint stays in its spool.</summary>
+    /// <summary>Whether the node is a host or writer of a cluster. Its backlog then stays in its own spool.</summary>
     public bool IsLinked { get; init; }
 
-    /// <summary>Push for all nodes; null where this one does not.</summary>
+    /// <summary>The writers that push on behalf of all nodes. Null if this node does not push for others.</summary>
     public IClusterWriters? Writers { get; init; }
 
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
@@ -48,16 +48,16 @@ internal sealed record ClusterLinks(
     /// <inheritdoc cref="FleetContext.FindCurrentRevision"/>
     public Func<Revision?> FindCurrentRevision { get; init; } = () => null;
 
-    /// <summary>Reads the state of the Akka cluster; gives null unless this node is a writer of a fleet.</summary>
+    /// <summary>Reads the state of the Akka cluster. Returns null unless this node is a writer of a fleet.</summary>
     public Func<WriterMembership?> ReadMembership { get; init; } = () => null;
 
-    /// <summary>Gives the limits that an operator has set for a tenant; null for none.</summary>
+    /// <summary>Returns the limits that an operator has set for a tenant, or null if there are none.</summary>
     public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;
 
-    /// <summary>Whether no live writer has endpoints for a destination; null: the node is alone.</summary>
+    /// <summary>Returns whether no live writer has endpoints for a destination. Null on a standalone node.</summary>
     public Func<string, bool>? IsUndefined { get; init; }
 
-    /// <summary>Whether this writer has the singleton of alerting; null on other nodes.</summary>
+    /// <summary>Returns whether the alerting singleton runs on this writer. Null on other nodes.</summary>
     public Func<bool>? HasSingleton { get; init; }
 
     /// <summary>The folder that operators back up; null unless this node is a writer of a fleet.</summary>
@@ -66,24 +66,24 @@ internal sealed record ClusterLinks(
     /// <summary>Null unless this node is a writer of a fleet.</summary>
     public CopyWatch? Copies { get; init; }
 
-    /// <summary>Whether this host reaches no writer; null on other nodes.</summary>
+    /// <summary>Returns whether this host cannot reach any writer. Null on other nodes.</summary>
     public Func<bool>? IsCutOff { get; init; }
 
-    /// <summary>What runs for the fleet, for the tree of actors.</summary>
+    /// <summary>The supervisors of the fleet's loops, which are shown in the actor tree.</summary>
     public IReadOnlyList<Supervisor> Supervisors { get; init; } = [];
 
-    /// <summary>Routes that only this kind of node has.</summary>
+    /// <summary>Admin API routes that only this kind of node has.</summary>
     public IReadOnlyList<IAdminRoutes> Routes { get; init; } = [];
 
     /// <summary>Tests the node's paths for <c>weir cluster check</c>; null outside a fleet.</summary>
     public INodeService? PathTests { get; init; }
 
-    /// <summary>Gets each request of the admin endpoint first; null: nothing does.</summary>
+    /// <summary>Middleware that sees each request to the admin endpoint first. Null if there is none.</summary>
     public Func<HttpContext, RequestDelegate, Task>? Front { get; init; }
 
-    /// <summary>What is wrong between the node and its fleet.</summary>
+    /// <summary>Lists the faults in the node's connection to its fleet.</summary>
     public Func<IEnumerable<ComponentState>> Troubles { get; init; } = () => [];
 
-    /// <summary>Changes what the node says of itself.</summary>
+    /// <summary>Modifies the state that the node reports to other nodes.</summary>
     public Action<NodeState>? Amend { get; init; }
 }

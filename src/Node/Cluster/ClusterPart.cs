@@ -15,13 +15,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>The node's part in the cluster.</summary>
+/// <summary>Wires up the node's participation in the cluster: its state reports, its answers to requests, and
+/// draining.</summary>
 internal sealed class ClusterPart
 {
-    /// <summary>Between the answer to who asked for a drain and the end: the answer is to arrive.</summary>
+    /// <summary>The delay between a drain request and the stop, so that the response can reach the caller.</summary>
     private static readonly TimeSpan StopAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often a node that drains looks at its lanes.</summary>
+    /// <summary>How often a draining node checks its lanes.</summary>
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan FlushWithin = TimeSpan.FromSeconds(5);
@@ -34,9 +35,9 @@ internal sealed class ClusterPart
     private readonly ClusterHealth _health;
     private readonly ClockWatch _clock;
 
-    /// <param name="id">The node's.</param>
-    /// <param name="running">Components, and what is shown beside them.</param>
-    /// <param name="address">Where its admin endpoint listens.</param>
+    /// <param name="running">Lists the states of the components, including pseudo-components that report the node's own
+    /// faults.</param>
+    /// <param name="address">Returns the address of the node's admin endpoint.</param>
     /// <param name="stop">Ends the process as SIGTERM does.</param>
     public ClusterPart(
         NodeIdentity identity, ClusterLinks ties, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
@@ -110,11 +111,11 @@ internal sealed class ClusterPart
     /// <summary>Null unless this node is a managed host.</summary>
     public Func<Protocol.Cluster.ManagedState>? DescribeManaged { get; set; }
 
-    /// <summary>Those that answer for all nodes.</summary>
+    /// <summary>The admin API routes that answer for the whole fleet.</summary>
     public IReadOnlyList<IAdminRoutes> Routes { get; }
 
-    /// <summary>How the node's tie to the others and its clock are: shown beside the components while something is
-    /// wrong.</summary>
+    /// <summary>Faults of the process, the fleet connection and the clock, which are listed with the
+    /// components.</summary>
     public IReadOnlyList<ComponentState> Shown =>
         [.. Exits?.Shown ?? [], .. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
 
@@ -154,7 +155,8 @@ internal sealed class ClusterPart
             using var late = new CancellationTokenSource(FlushWithin, _time);
             await _delivery.FlushAsync(late.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // No other node has these lines, and the disk may go with this one. The stop delivers the newest ones.
+            // No other node has these lines, and the disk may be removed with this node. The stop delivers the newest
+            // lines.
             while (_delivery.Lanes.Any(lane => IsAwaited(lane, _time.GetElapsedTime(asked))))
                 await Task.Delay(DrainPoll, _time);
             _delivery.IsLastChance = true;

@@ -2,8 +2,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>The loops of a node's part in a fleet. They outlive its sources, whose last lines still have to
-/// leave.</summary>
+/// <summary>Runs a node's fleet loops. They stop after the node's sources, whose last lines still have to be
+/// sent.</summary>
 internal sealed class FleetLoops(Supervisor supervisor) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();

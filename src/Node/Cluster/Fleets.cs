@@ -8,11 +8,11 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>Chooses how a node works with others.</summary>
+/// <summary>Chooses the node's <see cref="IFleet"/>: standalone, broker, host or writer.</summary>
 internal static class Fleets
 {
-    /// <param name="member">Null where the node has joined no cluster.</param>
-    /// <param name="broker">Opens the way over a broker; null where none is named.</param>
+    /// <param name="member">Null if the node has not joined a cluster.</param>
+    /// <param name="broker">Opens a fleet that uses a broker. Null if no broker is configured.</param>
     /// <exception cref="IOException">A setting cannot be used.</exception>
     public static IFleet Open(
         Membership? member, FleetSettings settings, Func<IFleet>? broker, NodeIdentity identity, SqliteSpool spool,

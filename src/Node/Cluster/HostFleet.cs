@@ -54,7 +54,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     public FragmentRoute Route => _side.Route;
 
-    /// <summary>For the goodbye: why the host could not start again with its configuration; "" if it could.</summary>
+    /// <summary>The error that would prevent the host's next start with its configuration, or "". It is sent in the
+    /// goodbye message.</summary>
     public string StartError { get; set; } = "";
 
     public IEnumerable<string> OwnEndpoints => HostSide.OwnEndpointsOf(_delivery!)
@@ -98,7 +99,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         return Task.CompletedTask;
     }
 
-    /// <summary>Reached without an operator's token.</summary>
+    /// <summary>Maps the fleet routes for requests that carry no operator token. Most of them answer with 403 on a
+    /// host.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         RequestDelegate refuse = context => AdminServer.TextAsync(context, StatusCodes.Status403Forbidden,
@@ -139,7 +141,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         _side.Dispose();
     }
 
-    /// <summary>A host can be stopped before its enrolment has ended. Its token then says what it would be.</summary>
+    /// <summary>Returns the lifetime from the certificate, or from the token if the host is stopped before its
+    /// enrolment has finished.</summary>
     private HostLifetime? FindLifetime()
     {
         try
@@ -152,7 +155,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         }
     }
 
-    /// <param name="delivery">It has stopped, so its last commit is done.</param>
+    /// <param name="delivery">Must have stopped, so that its last commit is done.</param>
     private Goodbye CreateGoodbye(NodeDelivery delivery, ByteString ledger, ByteString tenantLedger) => new()
     {
         BacklogBytes = delivery.BytesLeft,
@@ -190,7 +193,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                _member.Change(stored => stored.Certificate = ByteString.Empty); // one that is not stored is none
+                _member.Change(stored => stored.Certificate = ByteString.Empty); // an unsaved certificate is not used
                 _link.NoteTrouble(LinkFaults.NotEnrolled.Create().With("error", failure.Message));
                 _side.Route.Refusals.WasRefused(
                     (failure as EnrolmentException)?.Refusal ?? Refusals.Of("not_enrolled", failure.Message), "");
@@ -210,7 +213,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         await watcher.RunAsync(cancel);
     }
 
-    /// <summary>Its lines go to those of the writers, whatever its own configuration has.</summary>
+    /// <summary>Replaces the endpoints in the state with the writers' endpoints, because the host's lines go there
+    /// regardless of its own configuration.</summary>
     private void NameEndpoints(NodeState state)
     {
         foreach (var destination in state.Destinations)

@@ -3,29 +3,29 @@ using Weir.Routing.Delivery.Writers;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>How a node works with others: not at all, as a host or a writer of a cluster, or over a broker. The node
-/// chooses once, and calls these in their order.</summary>
+/// <summary>How a node cooperates with other nodes: not at all, as a host or writer of a cluster, or through a broker.
+/// The node chooses one implementation at startup, and calls its methods in the order of their declaration.</summary>
 internal interface IFleet : IAsyncDisposable
 {
-    /// <summary>Where its fragments go; null: its own writers push them.</summary>
+    /// <summary>The route for the node's fragments. Null if its own lane writers push them.</summary>
     FragmentRoute? Route { get; }
 
-    /// <summary>Why it does not serve yet, although it has started; "" when it does.</summary>
+    /// <summary>Why the node is not ready although it has started; "" if it is ready.</summary>
     string Unready => "";
 
-    /// <summary>Makes what works with the delivery path. Nothing runs yet.</summary>
-    /// <exception cref="IOException">It cannot be made.</exception>
+    /// <summary>Creates the objects that depend on the delivery path, without starting them.</summary>
+    /// <exception cref="IOException">The objects cannot be created.</exception>
     ClusterLinks Attach(NodeDelivery delivery);
 
-    /// <summary>Begins its work. The configuration is in force.</summary>
-    /// <exception cref="IOException">It cannot listen.</exception>
+    /// <summary>Starts the fleet's work. Called after the configuration has been applied.</summary>
+    /// <exception cref="IOException">A listener cannot be opened.</exception>
     Task StartAsync(ClusterPart node, CancellationToken stop);
 
-    /// <summary>Leaves its work for other nodes to others. Its own fragments can still be handed over.</summary>
+    /// <summary>Stops working on behalf of other nodes. The node's own fragments can still be handed over.</summary>
     ValueTask LeaveAsync();
 }
 
-/// <summary>A node that works with no other.</summary>
+/// <summary>The fleet of a standalone node, which does nothing.</summary>
 internal sealed class NoFleet : IFleet
 {
     public FragmentRoute? Route => null;

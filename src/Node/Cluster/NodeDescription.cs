@@ -10,19 +10,20 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>What the node says of itself to the others.</summary>
-/// <param name="running">Components, and what is shown beside them.</param>
-/// <param name="broker">Null: there is none.</param>
-/// <param name="shards">Null: this node owns none.</param>
-/// <param name="shardCount">Into how many a destination is parted; 0: into none.</param>
-/// <param name="address">Where its admin endpoint listens.</param>
+/// <summary>Builds the state that the node reports to other nodes.</summary>
+/// <param name="running">Lists the states of the components, including pseudo-components that report the node's own
+/// faults.</param>
+/// <param name="broker">Null if the node uses no broker.</param>
+/// <param name="shards">Null if this node owns no shards.</param>
+/// <param name="shardCount">The number of shards per destination; 0 if there is no sharding.</param>
+/// <param name="address">Returns the address of the node's admin endpoint.</param>
 internal sealed class NodeDescription(
     Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery, Func<BrokerStatus>? broker,
     IShardOwners? shards, int shardCount, Func<string> address, TrafficMeter traffic, SpoolForecast forecast)
 {
     private const int BlockedSourcesMax = 10;
 
-    /// <summary>With an error of 300 characters each, they still fit into one message of 8 MiB.</summary>
+    /// <summary>This many lanes, each with an error of 300 characters, still fit into one message of 8 MiB.</summary>
     private const int ListedLanesMax = 12_000;
 
     public Func<bool> IsPromtail { get; init; } = () => false;
@@ -72,7 +73,8 @@ internal sealed class NodeDescription(
         return state;
     }
 
-    /// <summary>A state with only the lanes, and more of them than a regular state has.</summary>
+    /// <summary>Returns a state that contains only lanes, with a higher limit on their number than a regular
+    /// state.</summary>
     public NodeState ListLanes()
     {
         var state = new NodeState();

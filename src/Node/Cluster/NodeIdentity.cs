@@ -3,16 +3,16 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>The id of a node: made once and kept inside the spool, for the numbers of fragments begin anew with a new
-/// spool.</summary>
-/// <param name="MadeAt">When the node began with this spool.</param>
+/// <summary>The id of a node. It is generated once and stored in the spool's folder, because fragment ids restart with
+/// a new spool.</summary>
+/// <param name="MadeAt">When the node first used this spool.</param>
 internal readonly record struct NodeIdentity(string Id, DateTimeOffset MadeAt)
 {
     private const string FileName = "node-id";
     private const int Bytes = 8;
 
     /// <param name="spool">The spool's folder.</param>
-    /// <exception cref="IOException">It cannot be read or kept.</exception>
+    /// <exception cref="IOException">The id cannot be read or stored.</exception>
     public static NodeIdentity ReadOrMake(string spool)
     {
         var path = Path.Combine(spool, FileName);
@@ -27,7 +27,7 @@ internal readonly record struct NodeIdentity(string Id, DateTimeOffset MadeAt)
 
         Directory.CreateDirectory(spool);
         var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(Bytes));
-        // Whole or not at all: half an id would refuse the next start.
+        // Write atomically: a truncated id would make the next start fail.
         WholeFile.Replace(path, id + "\n", WholeFile.Private);
         return new NodeIdentity(id, File.GetLastWriteTimeUtc(path));
     }

@@ -8,10 +8,12 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>Adds to a storm what only its node knows: its selectors, and the place for a stage.</summary>
+/// <summary>Describes a log storm with details that only its node knows: the stream selectors, and the component where
+/// a stage could be added.</summary>
 internal static class StormDescription
 {
-    /// <summary>Lanes whose storms a node reports. With the longest selectors, they take 120 kB of its state.</summary>
+    /// <summary>The maximum number of lanes whose storms a node reports. With the longest selectors, they take 120 kB
+    /// of its state.</summary>
     public const int LanesMax = 10;
 
     /// <param name="settings">Null if the destination is no longer configured.</param>

@@ -3,10 +3,11 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>What goes through the node, taken from its counters whenever it says how it is. One caller.</summary>
+/// <summary>Computes the node's traffic rates from its counters, each time the node reports its state. Not
+/// thread-safe.</summary>
 internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
 {
-    /// <summary>What is older than this counts for a third.</summary>
+    /// <summary>The time constant of the averages: traffic older than this has about a third of the weight.</summary>
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     private readonly Rate _readLines = new(metrics, "weir_read_lines_total");
@@ -55,7 +56,7 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
     {
         private const int WindowSeconds = 60;
 
-        // At most one per second. The first is the newest that is a whole window old.
+        // At most one reading per second. The first entry is the newest reading that is at least a whole window old.
         private readonly List<(double Seconds, double Total)> _readings = [(0, 0)];
         private double _seconds, _sum, _total;
 
@@ -78,7 +79,7 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
         public double Read(TimeSpan elapsed)
         {
             var sum = counters.Sum(metrics.Sum);
-            // The series of a file or tenant that is gone are removed: then the sum falls.
+            // The sum falls when the series of a deleted file or tenant are removed.
             var more = Math.Max(sum - _sum, 0);
             _sum = sum;
             if (elapsed <= TimeSpan.Zero) return _rate;

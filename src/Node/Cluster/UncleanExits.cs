@@ -22,7 +22,8 @@ internal sealed class UncleanExits
     private readonly long _startedAt;
     private readonly bool _isLoop;
 
-    // The last one is this start. No two neighbours are further apart than the window.
+    // The times of starts after an unclean exit, ending with this start. Consecutive times are at most one window
+    // apart.
     private List<DateTimeOffset> _exits = [];
 
     /// <summary>Records this start. The caller holds the lock of the spool's folder.</summary>
@@ -33,7 +34,7 @@ internal sealed class UncleanExits
         _isLoop = _exits.Skip(LoopExitsMin - 1).Where((exit, first) => exit - _exits[first] <= Window).Any();
     }
 
-    /// <summary>In the last ten minutes.</summary>
+    /// <summary>The number of unclean exits in the last ten minutes.</summary>
     public int Count => _exits.Count(exit => _exits[^1] - exit + Uptime < Window);
 
     public IEnumerable<ComponentState> Shown => _isLoop && Uptime < Window
@@ -71,7 +72,8 @@ internal sealed class UncleanExits
     private static DateTimeOffset? ParseTime(string line) =>
         DateTimeOffset.TryParse(line, CultureInfo.InvariantCulture, out var time) ? time : null;
 
-    /// <summary>A full disk must not prevent a start, because delivery is what frees it.</summary>
+    /// <summary>Logs a file error and continues. A full disk must not prevent a start, because delivery is what frees
+    /// space.</summary>
     private void TryAccess(Action access)
     {
         try

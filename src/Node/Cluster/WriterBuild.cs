@@ -4,30 +4,32 @@ using Weir.Node.Platform;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>The native build has no cluster of writers. Asked to be a writer, it becomes the self-contained build
-/// beside it.</summary>
+/// <summary>The native build cannot be a writer. If it has to be one, it replaces its process with the self-contained
+/// build that is installed beside it.</summary>
 /// <seealso href="docs/decisions/0057-native-build.md"/>
 internal static partial class WriterBuild
 {
     private const string HandedOver = WeirVariables.HandedOver;
 
-    /// <summary>The native build has done what comes before the node's start.</summary>
+    /// <summary>Whether the native build has handed this process over, and so has already done the steps before the
+    /// node's start.</summary>
     public static bool HasTakenOver => Environment.GetEnvironmentVariable(HandedOver) is not null;
 
-    /// <summary>Whether this program can be a writer.</summary>
+    /// <summary>Whether this binary can be a writer.</summary>
 #if NATIVE
     public static bool IsThis => false;
 #else
     public static bool IsThis => true;
 #endif
 
-    /// <summary>/usr/lib/weir-writer/weir for /usr/lib/weir/weir.</summary>
+    /// <summary>The path of the writer binary: /usr/lib/weir-writer/weir for /usr/lib/weir/weir.</summary>
     private static string Program => Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../weir-writer/weir"));
 
     /// <summary>The binary that the next start needs beside the native one; null if it needs none.</summary>
     public static string? RequiredProgram => HasTakenOver ? Program : null;
 
-    /// <exception cref="EnrolmentException">Neither this program nor one beside it can be a writer.</exception>
+    /// <exception cref="EnrolmentException">This binary cannot be a writer, and no writer binary is available beside
+    /// it.</exception>
     public static void Demand()
     {
         if (IsThis || (File.Exists(Program) && !HasTakenOver)) return;
@@ -36,14 +38,14 @@ internal static partial class WriterBuild
             + $"{Program}, or use the writer's image");
     }
 
-    /// <summary>Lets the other program take this process over, with its id, arguments and sockets. Returns at once
-    /// when this one can be a writer.</summary>
-    /// <exception cref="IOException">There is none, or it cannot be started.</exception>
+    /// <summary>Executes the writer binary in this process, which keeps its id, arguments and sockets. Returns
+    /// immediately if this binary can be a writer.</summary>
+    /// <exception cref="IOException">The writer binary is missing or cannot be started.</exception>
     public static void HandOver()
     {
         if (IsThis) return;
         Demand();
-        // As they were given: the first one may say whose command line it is.
+        // Pass the original arguments, because argv[0] may determine which program's flags they are.
         var arguments = File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1];
         _ = SetVariable(HandedOver, "1", overwrite: 1);
         _ = Execute(Program, [.. arguments, null]);

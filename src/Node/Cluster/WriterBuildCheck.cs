@@ -3,7 +3,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>Reports that the binary of a running writer has been removed. Any thread.</summary>
+/// <summary>Reports that the binary of a running writer has been removed. Thread-safe.</summary>
 /// <param name="program">See <see cref="WriterBuild.RequiredProgram"/>.</param>
 internal sealed class WriterBuildCheck(string? program, TimeProvider time)
 {

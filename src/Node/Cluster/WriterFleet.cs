@@ -20,11 +20,11 @@ using LanePause = Weir.Routing.Delivery.Lanes.LanePause;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>A writer of a cluster: what it is made of, and how its parts tell each other what has changed. For its own
-/// lines it is a host like any other.</summary>
+/// <summary>A writer of a cluster. Assembles the writer's parts, and connects their change events. For its own lines, a
+/// writer acts as an ordinary host.</summary>
 internal sealed class WriterFleet : IFleet
 {
-    /// <summary>How long a stop waits for a writer that does not confirm it.</summary>
+    /// <summary>How long a stop waits for the other writers to confirm this writer's goodbye.</summary>
     private static readonly TimeSpan GoodbyeWithin = TimeSpan.FromSeconds(1);
 
     private readonly Membership _member;
@@ -61,7 +61,7 @@ internal sealed class WriterFleet : IFleet
     private Task _clustering = Task.CompletedTask;
     private Task _goodbye = Task.CompletedTask;
 
-    /// <param name="actors">The node's own.</param>
+    /// <param name="actors">The node's own actor system, not that of the cluster.</param>
     /// <exception cref="IOException">A setting cannot be used.</exception>
     public WriterFleet(
         Membership member, FleetSettings settings, ActorSystem actors, NodeEvents events, TimeProvider time)
@@ -215,7 +215,7 @@ internal sealed class WriterFleet : IFleet
         await _leave.CancelAsync();
     }
 
-    /// <summary>Hosts learn of writers and endpoints; this writer's own lanes do too.</summary>
+    /// <summary>Passes changes of writers and endpoints on to the hosts, and to this writer's own lanes.</summary>
     private void FollowCluster(PeerLinks peers, Presence presence)
     {
         var (delivery, intake, directories, router, _) = _attached!;
@@ -248,7 +248,8 @@ internal sealed class WriterFleet : IFleet
         directories.SetWriters([_address.Advertised]);
     }
 
-    /// <summary>A decision comes in force, whoever made it; a pause of an operator becomes one.</summary>
+    /// <summary>Applies each decision, whichever writer made it, and turns an operator's pause into a
+    /// decision.</summary>
     private void FollowDecisions()
     {
         var (delivery, intake, _, _, _) = _attached!;
@@ -279,7 +280,8 @@ internal sealed class WriterFleet : IFleet
         };
     }
 
-    /// <summary>The writer's own lanes learn their endpoints once it has tried to read its journal.</summary>
+    /// <summary>Returns a fault until the writer has tried to read its journal. Only then do its own lanes learn their
+    /// endpoints.</summary>
     private Fault? DescribeStartup() => _journal.Tried.IsCompleted ? null : LinkFaults.NoOwner.Create();
 
     private Task<List<PathResult>> TestPathsAsync(CancellationToken cancel) =>
@@ -316,7 +318,7 @@ internal sealed class WriterFleet : IFleet
             yield return ComponentState.Create("cluster.rollout", rollout, rollout.Since!.Value);
     }
 
-    /// <summary>What needs the node's delivery path.</summary>
+    /// <summary>The parts that depend on the node's delivery path.</summary>
     private sealed record Attached(
         NodeDelivery Delivery, Intake Intake, Directories Directories, MessageRouter Router, FleetLoops Loops);
 }

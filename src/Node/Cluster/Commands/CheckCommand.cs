@@ -11,7 +11,7 @@ namespace Weir.Node.Cluster.Commands;
 /// <summary><c>weir cluster check</c>: tests all paths, and says whether the fleet survives a failure.</summary>
 internal static class CheckCommand
 {
-    /// <summary>Where the output is piped, progress gets a line after this many polls.</summary>
+    /// <summary>If the output is piped, a progress line is printed once per this many polls.</summary>
     private const int PollsPerLine = 10;
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
@@ -37,7 +37,7 @@ internal static class CheckCommand
         return command;
     }
 
-    /// <summary>A host that cannot ask a writer tests its own paths instead.</summary>
+    /// <summary>Starts the fleet check. A host that cannot ask a writer tests its own paths instead.</summary>
     private static async Task<CheckReport> StartAsync(AdminClient client, CancellationToken cancel)
     {
         try

@@ -5,10 +5,11 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster</c>: makes a fleet, and lets nodes in and out.</summary>
+/// <summary><c>weir cluster</c>: creates a fleet, and adds and removes nodes.</summary>
 internal static class ClusterCommand
 {
-    /// <param name="create">This and <paramref name="join"/> run a node, so whoever builds nodes makes them.</param>
+    /// <param name="create">This command and <paramref name="join"/> run a node, so the code that builds nodes supplies
+    /// them.</param>
     public static Command Create(Command create, Command join) => new(
         "cluster", "Create a fleet and manage its nodes and tokens.")
     {
@@ -28,7 +29,7 @@ internal static class ClusterCommand
         ClusterLeaveCommand.Create(),
     };
 
-    /// <summary>Says a failure in one line.</summary>
+    /// <summary>Runs a command, and prints an I/O or permission error as one line.</summary>
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(ParseResult parsed, Func<Task<int>> run)
     {
@@ -44,14 +45,14 @@ internal static class ClusterCommand
         }
     }
 
-    /// <summary>The option of the commands that work on a node's folder.</summary>
+    /// <summary>Creates the <c>--storage.path</c> option, for commands that work on a node's folder.</summary>
     public static Option<string?> StorageOption() => new("--storage.path")
     {
         Description =
             $"The node's storage folder. Default: the installed service's, otherwise {StorageFolder.Default}.",
     };
 
-    /// <exception cref="IOException">The folder has none.</exception>
+    /// <exception cref="IOException">The folder has no membership.</exception>
     public static Membership ReadMembership(string storage) => Membership.Read(storage)
         ?? throw new EnrolmentException(
             $"the node in {storage} is not in a cluster: specify its folder with --storage.path, or run `weir cluster "

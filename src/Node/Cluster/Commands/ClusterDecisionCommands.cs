@@ -7,14 +7,14 @@ using static Weir.Node.Operations.Requests.AdminCommands;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster history</c>, <c>revoke</c>, <c>tokens</c> and <c>limit</c>: what writers remember for the
-/// whole cluster.</summary>
+/// <summary><c>weir cluster history</c>, <c>revoke</c>, <c>tokens</c> and <c>limit</c>: the commands that list and make
+/// cluster decisions.</summary>
 internal static class ClusterDecisionCommands
 {
     public static string DescribeNotStored(Screen screen) =>
         $"weir: the change is in effect, but not in the writer's database yet: see {screen.Suggest("weir status")}";
 
-    /// <summary>Says on standard error where a change has not arrived yet.</summary>
+    /// <summary>Warns on standard error if a change is not stored yet, or has not reached all writers.</summary>
     /// <param name="effect">What an unreached writer still does, such as "accepts the host".</param>
     public static void WarnIfIncomplete(
         AdminClient client, bool isStored, IEnumerable<string>? unreached, string effect)

@@ -11,7 +11,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster leave</c>: a node gives up its membership, and works alone from its next start.</summary>
+/// <summary><c>weir cluster leave</c>: removes a node's membership, so that it is standalone from its next
+/// start.</summary>
 internal static class ClusterLeaveCommand
 {
     private enum Outcome
@@ -57,7 +58,7 @@ internal static class ClusterLeaveCommand
 
     private static async Task<string> WithoutServiceAsync(Func<Task<string>> leave)
     {
-        // First, so that a service which is in no cluster is left alone.
+        // Check the membership first, so that a service that is not in a cluster is not stopped.
         await InstalledService.AsOwnerAsync(() =>
             Task.FromResult(ClusterCommand.ReadMembership(InstalledService.Storage)));
         await InstalledService.ControlAsync("stop");
@@ -99,7 +100,8 @@ internal static class ClusterLeaveCommand
         } + unmanaged + remainder;
     }
 
-    /// <summary>The writers stop reporting this data when the node has left.</summary>
+    /// <summary>Describes the data left in the spool. The writers stop reporting this data when the node has
+    /// left.</summary>
     private static string DescribeRemainder(StoppedSpool spool)
     {
         var text = "";
@@ -114,7 +116,8 @@ internal static class ClusterLeaveCommand
         return text;
     }
 
-    /// <summary>Has a writer revoke the host's certificate, unless another host uses it.</summary>
+    /// <summary>Asks a writer to revoke the host's certificate, unless another host uses the same
+    /// certificate.</summary>
     private static async Task<Outcome> RevokeAsync(Membership member, ConfiguredProxy? proxy, CancellationToken cancel)
     {
         if (MembershipMarks.IsCopied(member)) return Outcome.Shared;

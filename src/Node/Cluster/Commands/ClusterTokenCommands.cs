@@ -9,12 +9,14 @@ namespace Weir.Node.Cluster.Commands;
 /// <summary><c>weir cluster prepare</c>, and the join tokens that other commands print.</summary>
 internal static class ClusterTokenCommands
 {
-    /// <summary>Addresses in a token: one that answers is enough.</summary>
+    /// <summary>The maximum number of default writer addresses in a token. One reachable address is enough to
+    /// join.</summary>
     private const int AddressesMax = 4;
 
     public static readonly TimeSpan LifeDefault = TimeSpan.FromHours(24);
 
-    /// <summary>Of a token that lies in a volume or a Secret, for hosts that come at any time.</summary>
+    /// <summary>The default lifetime of a token that is kept in a volume or a Secret, for hosts that may join at any
+    /// time.</summary>
     private static readonly TimeSpan PreparedLifeDefault = TimeSpan.FromDays(365);
 
     public static Command CreatePrepare()
@@ -56,7 +58,8 @@ internal static class ClusterTokenCommands
         return command;
     }
 
-    /// <summary>Holds the cluster's key, so its holder is a writer without asking anybody. It cannot expire.</summary>
+    /// <summary>Creates a token that contains the cluster key, so its holder becomes a writer without enrolling with
+    /// another one. It never expires.</summary>
     public static TokenContent FoundingToken(Authority authority, IEnumerable<string> addresses)
     {
         var token = authority.CreateToken(addresses, isForWriters: true, DateTimeOffset.UnixEpoch, []);
@@ -64,7 +67,8 @@ internal static class ClusterTokenCommands
         return token;
     }
 
-    /// <param name="addresses">Null or none: those of this writer and of others that it knows.</param>
+    /// <param name="addresses">If null or empty, the addresses of this writer and of the others that it knows are
+    /// used.</param>
     public static string Write(
         Membership writer, bool isForWriters, TimeSpan life, string[]? tenants = null, string[]? addresses = null,
         string id = "", HostLifetime lifetime = HostLifetime.Permanent)

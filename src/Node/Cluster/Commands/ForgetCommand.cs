@@ -6,14 +6,14 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster forget</c> retires nodes that are gone for good. For several hosts or a state, it shows
-/// what would be given up, and asks first.</summary>
+/// <summary><c>weir cluster forget</c> retires nodes that were permanently removed. For several hosts or a state, it
+/// shows the data that would be given up, and asks for confirmation.</summary>
 internal static class ForgetCommand
 {
-    /// <summary>Ids in one request, whose line can have 8 KiB.</summary>
+    /// <summary>The maximum number of ids in one request, because the request line is limited to 8 KiB.</summary>
     private const int IdsMax = 200;
 
-    /// <param name="terminal">Null if nobody can be asked.</param>
+    /// <param name="terminal">The input for the confirmation. Null if it is not interactive.</param>
     public static Command Create(TextReader? terminal)
     {
         var nodes = new Argument<string[]>("NODE")
@@ -57,12 +57,13 @@ internal static class ForgetCommand
         });
     }
 
-    /// <summary>An unknown host that has reported before may be running: this writer has just started, or cannot reach
-    /// the host's writer.</summary>
+    /// <summary>Selects the hosts in the given states, except unknown hosts that have reported before. Those may be
+    /// running: this writer has just started, or cannot reach the host's writer.</summary>
     private static List<EnrolledHost> SelectByState(List<EnrolledHost> all, string[] states) =>
         all.FindAll(host => states.Contains(host.Status) && host is not { Status: "unknown", LastSeen: not null });
 
-    /// <summary>A name stands for all hosts of that name that are not running.</summary>
+    /// <summary>Selects hosts by name or id. A name selects all hosts of that name that are neither running nor
+    /// retired.</summary>
     /// <exception cref="AdminRefusalException">A name is not that of a host, or its host is running.</exception>
     private static List<EnrolledHost> SelectByName(List<EnrolledHost> all, string[] names, AdminClient client)
     {

@@ -33,7 +33,8 @@ internal static class HostsCommand
         });
     }
 
-    /// <summary>A terminal gets the hosts in trouble first. A pipe gets plain values, in the order of names.</summary>
+    /// <summary>Prints the table of hosts. On a terminal, hosts with problems come first. Piped output has plain
+    /// values, and keeps the given order.</summary>
     public static void Print(IEnumerable<EnrolledHost> hosts, Screen screen)
     {
         var isTerminal = screen.Width is not null;

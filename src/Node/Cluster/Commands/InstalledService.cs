@@ -5,7 +5,8 @@ using Weir.Node.Spool;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary>The service of the package. Where it is installed, <c>weir cluster</c> means that node.</summary>
+/// <summary>The systemd service that the package installs. If it exists, <c>weir cluster</c> commands apply to that
+/// node by default.</summary>
 internal static partial class InstalledService
 {
     public const string Storage = StorageFolder.OfService;
@@ -15,12 +16,12 @@ internal static partial class InstalledService
     public static bool Exists => File.Exists("/lib/systemd/system/weir.service") && Directory.Exists(Storage)
         && Directory.Exists("/run/systemd/system") && File.Exists("/usr/bin/systemctl");
 
-    /// <summary>The folder that a command means.</summary>
+    /// <summary>Returns the given storage folder, or else the service's folder or the default one.</summary>
     public static string StorageOr(string? given) => given ?? (Exists ? Storage : StorageFolder.Default);
 
-    /// <summary>Works in the service's folder as the user that owns it: what is made there is that user's, and no link
-    /// that the user has put there leads root elsewhere.</summary>
-    /// <exception cref="EnrolmentException">This is not root.</exception>
+    /// <summary>Runs <paramref name="work"/> as the user that owns the service's folder. New files then belong to that
+    /// user, and a symlink planted there cannot redirect root's access.</summary>
+    /// <exception cref="EnrolmentException">The process does not run as root.</exception>
     public static async Task<T> AsOwnerAsync<T>(Func<Task<T>> work)
     {
         if (!Environment.IsPrivilegedProcess || SetUser(StorageFolder.OwnerOf(Storage)) != 0)
@@ -39,7 +40,7 @@ internal static partial class InstalledService
         }
     }
 
-    /// <exception cref="IOException">systemd refuses.</exception>
+    /// <exception cref="IOException">systemctl fails.</exception>
     public static async Task ControlAsync(string verb)
     {
         if (await Systemctl.ControlAsync(verb, "weir.service") is { Length: > 0 } problem)

@@ -5,12 +5,13 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary>Calls the writer on this machine with its own certificate, for commands that no token may run.</summary>
+/// <summary>Calls the writer on this machine with the writer's own certificate, for commands that no token
+/// authorises.</summary>
 internal static class LocalWriter
 {
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(30);
 
-    /// <param name="feature">Such as "named tokens".</param>
+    /// <param name="feature">Names the feature in error messages, such as "named tokens".</param>
     /// <exception cref="EnrolmentException">The writer does not answer.</exception>
     public static async Task<T> CallAsync<T>(
         Membership writer, string feature, Func<Peers.PeersClient, CallOptions, AsyncUnaryCall<T>> call,

@@ -9,23 +9,23 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>The certificate authority of a cluster. All of it follows from the cluster key, so each writer is the
-/// whole authority, and none is the first. Immutable: a rotation makes another one.</summary>
+/// <summary>The certificate authority of a cluster. It is derived entirely from the cluster key, so every writer can
+/// act as the authority, and none is primary. Immutable: a key rotation creates a new instance.</summary>
 /// <seealso href="docs/decisions/0061-trust.md"/>
 /// <seealso href="docs/decisions/0071-key-rotation.md"/>
 internal sealed class Authority
 {
     public const int SlotsDefault = 16;
 
-    /// <summary>Begins an operator's token.</summary>
+    /// <summary>The prefix of an operator token.</summary>
     public const string OperatorPrefix = "weir-operator-";
 
     public const string ReaderPrefix = "weir-reader-";
 
-    /// <summary>A host that was off for longer has to join again.</summary>
+    /// <summary>The validity of a certificate. A host that was offline for longer has to join again.</summary>
     public static readonly TimeSpan CertificateLife = TimeSpan.FromDays(365);
 
-    /// <summary>A host's certificate is replaced when it is so old.</summary>
+    /// <summary>The age at which a host's certificate is renewed.</summary>
     public static readonly TimeSpan RenewAfter = TimeSpan.FromDays(30);
 
     private const int SignatureBytes = 16;
@@ -48,7 +48,8 @@ internal sealed class Authority
 
     public ClusterKey Key { get; }
 
-    /// <summary>X and Y of the first key. It identifies the cluster in tokens and memberships.</summary>
+    /// <summary>The X and Y coordinates of the first key. They identify the cluster in tokens and
+    /// memberships.</summary>
     public ByteString PublicKey => _secrets[0].PublicKey;
 
     public Trust Trust { get; }
@@ -61,12 +62,12 @@ internal sealed class Authority
     /// <summary>The oldest generation whose host certificates and bearer tokens are accepted.</summary>
     public int GenerationMin => IsRotating ? Generation - 1 : Generation;
 
-    /// <summary>Grows with the start and with the finish of each rotation.</summary>
+    /// <summary>A counter that increases at the start and at the finish of each rotation.</summary>
     public int Stage => Generation + GenerationMin;
 
     public DateTimeOffset RotatedAt => DateTimeOffset.FromUnixTimeMilliseconds(Key.RotatedAtMs);
 
-    /// <summary>Lets its holder see and steer the fleet, on any node.</summary>
+    /// <summary>The unnamed operator token. Its holder can view and control the fleet from any node.</summary>
     public string OperatorToken => CreateBearer(TokenRole.Operator, "");
 
     public static Authority Create(int slots) =>
@@ -86,14 +87,15 @@ internal sealed class Authority
         return new Authority(key);
     }
 
-    /// <param name="certificate">One that <see cref="NodeCertificates.Read"/> accepts.</param>
+    /// <param name="certificate">A certificate that <see cref="NodeCertificates.Read"/> accepts.</param>
     public bool IsIssuedBy(X509Certificate2 certificate, int generation) =>
         generation == 0 || NodeCertificates.IsEndorsed(certificate, _secrets[generation].PublicKey);
 
-    /// <summary>The name by which hosts know an endpoint. They cannot test a guess of its address against it.</summary>
+    /// <summary>Returns the opaque name by which hosts know an endpoint. It is keyed, so a host cannot use it to
+    /// confirm a guess of the endpoint's address.</summary>
     public string Hide(string destination, string endpoint)
     {
-        if (_hidden.Count > HiddenMax) _hidden.Clear(); // hosts name their own endpoints
+        if (_hidden.Count > HiddenMax) _hidden.Clear(); // hosts supply names too, so the cache needs a limit
         return _hidden.GetOrAdd((destination, endpoint), _ =>
             $"@endpoint-{Convert.ToHexStringLower(_secrets[0].Derive($"endpoint {destination}\n{endpoint}"), 0, 6)}");
     }
@@ -115,7 +117,7 @@ internal sealed class Authority
     public bool IsRotatedOut(TokenRecord token) =>
         token.KeyGeneration < (token.Role is TokenRole.Host or TokenRole.Writer ? Generation : GenerationMin);
 
-    /// <param name="tenants">Empty: all.</param>
+    /// <param name="tenants">Empty for all tenants.</param>
     /// <param name="id">"" for an unnamed token.</param>
     public TokenContent CreateToken(
         IEnumerable<string> addresses, bool isForWriters, DateTimeOffset expiresAt, IEnumerable<string> tenants,
@@ -149,8 +151,9 @@ internal sealed class Authority
             $"the writer rejected a token that expired at {DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt):u}, and "
             + $"its clock says {now:u}; get a new one with `weir cluster token`");
 
-    /// <param name="grant">Its id is set here: it follows from the key.</param>
-    /// <returns>The certificate, DER.</returns>
+    /// <param name="grant">The name and rights to certify. This method sets the id, which it derives from the
+    /// key.</param>
+    /// <returns>The DER-encoded certificate.</returns>
     public ByteString Issue(PublicKey key, Caller grant, DateTimeOffset now)
     {
         grant.Id = NodeCertificates.IdOf(key);

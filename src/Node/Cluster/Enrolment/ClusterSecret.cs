@@ -22,7 +22,7 @@ internal sealed class ClusterSecret
         PublicKey = ByteString.CopyFrom([.. _signing.Q.X!, .. _signing.Q.Y!]);
     }
 
-    /// <summary>X and Y.</summary>
+    /// <summary>The X and Y coordinates of the public signing key.</summary>
     public ByteString PublicKey { get; }
 
     public static ByteString Generate() => ByteString.CopyFrom(RandomNumberGenerator.GetBytes(SecretBytes));

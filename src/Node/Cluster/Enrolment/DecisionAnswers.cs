@@ -1,12 +1,13 @@
 namespace Weir.Node.Cluster.Enrolment;
 
 /// <summary>A host that has joined the cluster.</summary>
-/// <param name="Since">When it joined, or was revoked.</param>
+/// <param name="Since">When the host joined, or was revoked.</param>
 /// <param name="Status">alive, stopped, missing, retired or unknown. Null from a writer of release 0.2.</param>
-/// <param name="BacklogBytes">Compressed, at its last report.</param>
-/// <param name="HasUndeliveredData">It has a backlog, or it left dead letters, held lines or lag behind.</param>
-/// <param name="IsLowerBound">Applies to the time when it was last seen, and to the backlog.</param>
-/// <param name="IsProblem">The status reports it.</param>
+/// <param name="BacklogBytes">The compressed size of the backlog at the host's last report.</param>
+/// <param name="HasUndeliveredData">Whether the host has a backlog, or left dead letters, held lines or unread data
+/// behind.</param>
+/// <param name="IsLowerBound">Whether <c>LastSeen</c> and <c>BacklogBytes</c> are only lower bounds.</param>
+/// <param name="IsProblem">Whether <c>weir status</c> reports the host as a problem.</param>
 internal sealed record EnrolledHost(
     string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
     DateTimeOffset? LastSeen = null, long BacklogBytes = 0, bool HasUndeliveredData = false, bool IsLowerBound = false,
@@ -25,25 +26,26 @@ internal sealed record EnrolledHost(
 /// <param name="Matched">Hosts that match the filter, on all pages.</param>
 internal sealed record HostPage(IReadOnlyList<EnrolledHost> Hosts, int Offset, int Matched);
 
-/// <param name="IsStored">False: it is in force, and the writer's database has not taken it yet.</param>
-/// <param name="UnreachedWriters">The names of those that have not confirmed the change. Null from a writer of release
-/// 0.11.0 or earlier.</param>
+/// <param name="IsStored">False if the change is in effect, but not in the writer's database yet.</param>
+/// <param name="UnreachedWriters">The names of the writers that have not confirmed the change. Null from a writer of
+/// release 0.11.0 or earlier.</param>
 internal sealed record HostRevoked(
     string Id, string Name, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
 
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
-/// <param name="BacklogBytes">Of a host: what it had not delivered at its last report.</param>
+/// <param name="BacklogBytes">For a host, the size of its backlog at its last report.</param>
 /// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
 internal sealed record NodeForgotten(
     string Id, string Name, bool IsStored, long BacklogBytes = 0, IReadOnlyList<string>? UnreachedWriters = null);
 
-/// <param name="Hosts">As they were before. Hosts that are running or retired are left out.</param>
+/// <param name="Hosts">The forgotten hosts, in their previous state. Hosts that are running or retired are left
+/// out.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 /// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
 internal sealed record HostsForgotten(
     IReadOnlyList<EnrolledHost> Hosts, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
 
-/// <param name="RateBytes">Of lines, a second; 0: as the configuration says.</param>
+/// <param name="RateBytes">Log bytes per second. 0 if the configured limit applies.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 /// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
 internal sealed record TenantLimited(

@@ -10,20 +10,20 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <summary>Exchanges a token for a certificate.</summary>
 internal static class Enroller
 {
-    /// <summary>For an address that times out. The first handshakes of a busy writer take seconds.</summary>
+    /// <summary>Attempts for an address that times out. The first handshakes of a busy writer take seconds.</summary>
     private const int AttemptsMax = 4;
 
     /// <summary>Enrols a node, and stores its membership. An enrolled host keeps its key, so its id and any
     /// revocation still apply.</summary>
-    /// <param name="name">What people call the node. An enrolled node keeps the name that it has.</param>
-    /// <param name="proxy">Null: none. Writers never use it.</param>
-    /// <exception cref="IOException">No writer has let it in, or the disk takes nothing.</exception>
+    /// <param name="name">The node's display name. An enrolled node keeps its existing name.</param>
+    /// <param name="proxy">Null for a direct connection. Writers never use the proxy.</param>
+    /// <exception cref="IOException">No writer has accepted the node, or the membership cannot be saved.</exception>
     /// <returns>The writers' endpoints; none if the writer is older than 0.12.0, or was not asked.</returns>
     public static async Task<IReadOnlyList<DirectoryEntry>> EnrolAsync(
         Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel,
         ConfiguredProxy? proxy = null)
     {
-        // The node would trust a thief of the old key again.
+        // With a token from before a key rotation, the node would again trust anyone who stole the old key.
         if (TokenMismatch.CompareKeys(member, token) < 0)
             throw new EnrolmentException(Refusals.RotatedToken.Text) { Refusal = Refusals.RotatedToken };
         name = member.ReadGrant()?.Name ?? name;
@@ -37,7 +37,7 @@ internal static class Enroller
             : await AskAsync(member, token, name, token.IsForWriters ? null : proxy, time, cancel);
         member.Change(stored =>
         {
-            // Without the endpoints of a former cluster, their backlog is orphaned until an operator moves it.
+            // Drop the endpoints of a former cluster. Their backlog is orphaned until an operator moves it.
             if (stored.Authority != token.Authority) stored.Directory = null;
             (stored.Authority, stored.Certificate, stored.Key) = (token.Authority, answer.Certificate, answer.Key);
             if (token.IsForWriters) stored.FirstStart = token.Key is null ? FirstStart.Joining : FirstStart.Founding;
@@ -103,8 +103,8 @@ internal static class Enroller
                 + "port; if the address is wrong, start the writer with --cluster.advertise-addr", mayPass: true);
     }
 
-    /// <summary>Asks a writer of another cluster without the token, so that it logs and counts the refusal too.
-    /// </summary>
+    /// <summary>Sends an enrolment request without the token to a writer of another cluster, so that this writer also
+    /// logs and counts the rejection.</summary>
     private static async Task KnockAsync(
         string address, ConfiguredProxy? proxy, TimeProvider time, CancellationToken cancel)
     {

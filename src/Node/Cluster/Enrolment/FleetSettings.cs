@@ -5,13 +5,14 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>What the command line and the environment say of a fleet. Null: nothing.</summary>
+/// <summary>The fleet settings from the command line and the environment. A null property is not set.</summary>
 internal sealed record FleetSettings
 {
-    /// <summary>Lets the node join when it is no member yet; see also <see cref="TokenWatcher"/>.</summary>
+    /// <summary>The token with which the node joins if it is not a member yet. See also
+    /// <see cref="TokenWatcher"/>.</summary>
     public Secret? Token { get; init; }
 
-    /// <summary>Holds that token. It may come later than the node starts.</summary>
+    /// <summary>The file that contains the join token. It may be created after the node has started.</summary>
     public string? TokenFile { get; init; }
 
     public string NodeName { get; init; } = HostName.Short;
@@ -22,7 +23,7 @@ internal sealed record FleetSettings
 
     public int? ActorPort { get; init; }
 
-    /// <summary>PostgreSQL, in the place of the writer's own SQLite file.</summary>
+    /// <summary>The PostgreSQL database to use instead of the writer's own SQLite file.</summary>
     public Secret? Database { get; init; }
 
     /// <summary>The HTTP proxy through which a host reaches the writers.</summary>
@@ -33,8 +34,9 @@ internal sealed record FleetSettings
 
     public bool HasToken => Token is not null || TokenFile is not null;
 
-    /// <summary>Reads the file each time: a token that has expired is replaced there.</summary>
-    /// <exception cref="EnrolmentException">There is none.</exception>
+    /// <summary>Returns the token. The token file is read on each call, because an expired token is replaced
+    /// there.</summary>
+    /// <exception cref="EnrolmentException">The token is missing or invalid.</exception>
     public TokenContent ReadToken()
     {
         if (Token is not null) return JoinToken.Read(Token.Reveal());
@@ -49,11 +51,13 @@ internal sealed record FleetSettings
         }
     }
 
-    /// <summary>For a member, whose token file may have been removed after the enrolment.</summary>
+    /// <summary>Returns the token, or null if there is none. A member's token file may have been removed after the
+    /// enrolment.</summary>
     /// <exception cref="IOException">The token is unreadable or invalid.</exception>
     public TokenContent? ReadTokenIfPresent() => Token is not null || File.Exists(TokenFile) ? ReadToken() : null;
 
-    /// <summary>A writer keeps where it listens, so that a plain <c>weir run</c> starts it again.</summary>
+    /// <summary>Stores a writer's addresses in its membership, so that a plain <c>weir run</c> starts it with them
+    /// again.</summary>
     public void ApplyTo(StoredMembership stored)
     {
         stored.ListenAddress = ListenAddress ?? stored.ListenAddress;

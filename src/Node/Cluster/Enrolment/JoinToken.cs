@@ -6,12 +6,14 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>A token as one word that people can copy. A checksum tells a mistyped one from a foreign one.</summary>
+/// <summary>Encodes a join token as one word that is easy to copy. A checksum distinguishes a mistyped token from one
+/// of another cluster.</summary>
 internal static class JoinToken
 {
     public const string Prefix = "weir1-";
 
-    /// <summary>A writer of release 0.2 rejects such a token. It would accept the rotated-out key.</summary>
+    /// <summary>The version of a writer token after a key rotation. Release 0.2 rejects this version, as it must,
+    /// because it would accept the rotated-out key.</summary>
     public const uint RotatedWriterVersion = 2;
 
     public static string Write(TokenContent token)
@@ -22,7 +24,8 @@ internal static class JoinToken
         return Prefix + Base64Url.EncodeToString(bytes);
     }
 
-    /// <exception cref="EnrolmentException">It is none. The text is never repeated.</exception>
+    /// <exception cref="EnrolmentException">The text is not a valid join token. The message never quotes the
+    /// text.</exception>
     public static TokenContent Read(string text)
     {
         text = text.Trim().TrimStart('\uFEFF');
@@ -57,12 +60,13 @@ internal static class JoinToken
     }
 }
 
-/// <summary>A node cannot become or be a member. The message has cause and remedy.</summary>
-/// <param name="mayPass">No writer has answered: it is worth trying again.</param>
+/// <summary>A node cannot join a cluster or use its membership. The message gives the cause and the remedy.</summary>
+/// <param name="mayPass">Whether the failure may be temporary, such as an unreachable writer, so that a retry makes
+/// sense.</param>
 internal sealed class EnrolmentException(string text, bool mayPass = false) : IOException(text)
 {
     public bool MayPass => mayPass;
 
-    /// <summary>Null where no writer has refused.</summary>
+    /// <summary>The writer's reason for rejecting the node. Null if the failure is not a rejection.</summary>
     public Refusal? Refusal { get; init; }
 }

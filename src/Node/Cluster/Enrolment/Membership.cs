@@ -7,21 +7,21 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>What makes a node a member of a fleet: its key, its certificate and what it has learned. It is one file in
-/// the storage folder.</summary>
+/// <summary>A node's membership in a fleet: its key, its certificate, and the writers and endpoints that it knows. It
+/// is stored as one file in the storage folder.</summary>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class Membership
 {
-    /// <summary>Below the storage folder.</summary>
+    /// <summary>The subfolder of the storage folder that contains the membership.</summary>
     public const string FolderName = "cluster";
 
     private const uint Version = 1;
 
-    /// <summary>Of a writer with a rotated key. Release 0.2 refuses it, because it would accept the first key.
-    /// </summary>
+    /// <summary>The file version of a writer with a rotated key. Release 0.2 rejects this version, as it must, because
+    /// it would accept the first key.</summary>
     private const uint RotatedVersion = 2;
 
-    /// <summary>Addresses that are kept of writers that are away: they may be the first to come back.</summary>
+    /// <summary>How many addresses of absent writers are kept. These writers may be the first to return.</summary>
     private const int FormerWritersMax = 16;
 
     private readonly Lock _gate = new();
@@ -43,20 +43,20 @@ internal sealed class Membership
 
     public PublicKey PublicKey { get; }
 
-    /// <summary>Never changed: see <see cref="Change"/>.</summary>
+    /// <summary>The current snapshot. Do not modify it: use <see cref="Change"/>.</summary>
     public StoredMembership Stored => _stored;
 
-    /// <summary>Of the cluster key in the certificate that is on disk.</summary>
+    /// <summary>The fingerprint of the cluster key in the certificate that is on disk.</summary>
     public string SavedFingerprint { get; private set; }
 
     public bool IsWriter => _stored.Key is not null;
 
     public bool IsEnrolled => !_stored.Certificate.IsEmpty;
 
-    /// <summary>Where writers may be.</summary>
+    /// <summary>All known writer addresses, from the token and from the fleet directory.</summary>
     public IEnumerable<string> Addresses => _stored.TokenAddresses.Union(_stored.Directory?.Writers ?? []);
 
-    /// <summary>A member that has yet to be enrolled. Nothing is stored.</summary>
+    /// <summary>Creates a membership with a new key, which is not enrolled yet. Nothing is written to disk.</summary>
     public static Membership Create(string storage)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -65,8 +65,8 @@ internal sealed class Membership
             new StoredMembership { Version = Version, PrivateKey = ByteString.CopyFrom(key.ExportPkcs8PrivateKey()) });
     }
 
-    /// <returns>Null where the node is no member.</returns>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <returns>Null if the node is not a member.</returns>
+    /// <exception cref="IOException">The membership file cannot be read.</exception>
     public static Membership? Read(string storage)
     {
         var path = PathIn(Path.Combine(storage, FolderName));
@@ -89,7 +89,7 @@ internal sealed class Membership
         }
     }
 
-    /// <returns>With the private key; null before the enrolment.</returns>
+    /// <returns>The node's certificate with its private key; null before the enrolment.</returns>
     public X509Certificate2? OpenCertificate()
     {
         if (!IsEnrolled) return null;
@@ -106,18 +106,18 @@ internal sealed class Membership
         return NodeCertificates.Read(certificate, stored.Authority);
     }
 
-    /// <remarks>The node is enrolled.</remarks>
+    /// <remarks>The node must be enrolled.</remarks>
     public bool IsExpired(DateTimeOffset now)
     {
         using var certificate = X509CertificateLoader.LoadCertificate(_stored.Certificate.Span);
         return certificate.NotAfter.ToUniversalTime() < now.UtcDateTime;
     }
 
-    /// <summary>What an enrolled node shows when it calls a writer.</summary>
+    /// <summary>Creates the TLS client certificate that an enrolled node presents to a writer.</summary>
     public SslStreamCertificateContext CreateCallerContext() =>
         SslStreamCertificateContext.Create(OpenCertificate()!, null, offline: true);
 
-    /// <returns>Whether it is different now.</returns>
+    /// <returns>Whether the membership has changed.</returns>
     public bool Change(Action<StoredMembership> change)
     {
         lock (_gate)
@@ -130,9 +130,9 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>Takes a directory. A destination that it does not name keeps its endpoints: their writers may be
-    /// starting or stopping.</summary>
-    /// <returns>Whether it was news.</returns>
+    /// <summary>Merges a directory from a writer into the stored one. A destination that it omits keeps its endpoints,
+    /// because their writers may be starting or stopping.</summary>
+    /// <returns>Whether the stored directory has changed.</returns>
     public bool Learn(FleetDirectory told) => Change(stored =>
     {
         var known = stored.Directory ?? new FleetDirectory();
@@ -145,7 +145,7 @@ internal sealed class Membership
         };
     });
 
-    /// <exception cref="IOException">It cannot be written; the file is as it was.</exception>
+    /// <exception cref="IOException">The file cannot be written, and is unchanged.</exception>
     public Task SaveAsync()
     {
         lock (_gate) return _saving = SaveAfterAsync(_saving);

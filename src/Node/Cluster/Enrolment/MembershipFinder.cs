@@ -3,13 +3,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>Finds out at the start whether a node is a member of a fleet, or is to become one.</summary>
+/// <summary>Determines at startup whether a node is a member of a fleet, or should join one.</summary>
 internal static class MembershipFinder
 {
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(5));
 
-    /// <summary>A writer waits here for its enrolment. A host does not: it collects meanwhile.</summary>
-    /// <returns>Null for a node that is in no such fleet.</returns>
+    /// <summary>Reads or creates the membership. A new writer waits here until it is enrolled. A host does not wait, so
+    /// that it can collect data meanwhile.</summary>
+    /// <returns>Null if the node is not in a fleet of writers.</returns>
     /// <exception cref="IOException">The membership or the token cannot be used.</exception>
     public static async Task<Membership?> FindAsync(
         string storage, FleetSettings settings, IProcessLog log, TimeProvider time, CancellationToken cancel)
@@ -45,7 +46,8 @@ internal static class MembershipFinder
     public static void WarnOfUnusedToken(IProcessLog log, string reason) =>
         log.Write(LogSeverity.Warn, "cluster", $"the configured cluster token is not used: {reason}");
 
-    /// <summary>A token never replaces a writer's membership, which may hold the only copy of the key.</summary>
+    /// <summary>Warns if the token does not match. A token never replaces a writer's membership, which may hold the
+    /// only copy of the cluster key.</summary>
     private static void CheckWriterToken(Membership writer, FleetSettings settings, IProcessLog log)
     {
         try

@@ -12,7 +12,7 @@ internal static class MembershipMarks
     /// <summary>True on the original and on the copy: a writer cannot tell them apart.</summary>
     public static bool IsCopied(Membership member) => File.Exists(GetPath(member, Refusals.Twin));
 
-    /// <summary>Ignores all other reasons.</summary>
+    /// <summary>Stores a mark if the host was rejected as revoked or copied. Ignores all other reasons.</summary>
     public static void Record(Membership member, Refusal refusal)
     {
         if (refusal.Reason != Refusals.Revoked.Reason && refusal.Reason != Refusals.Twin.Reason) return;
@@ -23,7 +23,7 @@ internal static class MembershipMarks
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The writer repeats the refusal, and the next one tries again.
+            // The writer repeats the rejection, and the mark is written then.
         }
     }
 

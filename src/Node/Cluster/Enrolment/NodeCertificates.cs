@@ -7,35 +7,38 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>Reads the certificates of nodes. The authority signs each directly, so there is no chain to
+/// <summary>Reads the certificates of nodes. The authority signs each certificate directly, so there is no chain to
 /// build.</summary>
 internal static class NodeCertificates
 {
-    /// <summary>Of the extension that holds a <see cref="Caller"/>. Below 2.25, a random UUID is anybody's.</summary>
+    /// <summary>The OID of the extension that holds a <see cref="Caller"/>. Anyone may use a random UUID under the arc
+    /// 2.25.</summary>
     public const string GrantOid = "2.25.14920975931712939471969152942763255440";
 
-    /// <summary>Of the extension that holds an <see cref="Endorsement"/>.</summary>
+    /// <summary>The OID of the extension that holds an <see cref="Endorsement"/>.</summary>
     public const string EndorsementOid = GrantOid + ".1";
 
-    /// <summary>Of an endorsement.</summary>
+    /// <summary>The maximum number of signatures in an endorsement.</summary>
     public const int SignaturesMax = 8;
 
-    /// <summary>Characters of a node's name.</summary>
+    /// <summary>The maximum length of a node's name, in characters.</summary>
     public const int NameLengthMax = 253;
 
-    /// <summary>Otherwise .NET would load the system's authorities, and ask the network for others.</summary>
+    /// <summary>A chain policy that keeps .NET from loading the system's root certificates and from downloading
+    /// others.</summary>
     public static X509ChainPolicy NoChain => new()
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck,
         DisableCertificateDownloads = true,
     };
 
-    /// <summary>Nobody can take the id of another node without its key.</summary>
+    /// <summary>Derives a node's id from its public key, so that nobody can use the id without the node's
+    /// key.</summary>
     public static string IdOf(PublicKey key) =>
         Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()), 0, 10);
 
-    /// <param name="authority">Its public key.</param>
-    /// <returns>Null when the authority has not signed it. Its dates are not looked at.</returns>
+    /// <param name="authority">The public key of the cluster's authority.</param>
+    /// <returns>Null if the authority has not signed the certificate. The validity dates are not checked.</returns>
     public static Caller? Read(X509Certificate2? certificate, ByteString authority)
     {
         if (certificate?.Extensions[GrantOid] is not { } grant) return null;
@@ -48,7 +51,7 @@ internal static class NodeCertificates
             var isSigned = key.VerifyData(
                 signed.Span, parts.ReadBitString(out _), HashAlgorithmName.SHA256,
                 DSASignatureFormat.Rfc3279DerSequence);
-            // A thief of the cluster key can sign any id, but only for a key of its own.
+            // Someone who stole the cluster key could sign any id, so the id must match the certificate's own key.
             return isSigned && Caller.Parser.ParseFrom(grant.RawData) is var caller
                 && caller.Id == IdOf(certificate.PublicKey) ? caller : null;
         }
@@ -59,7 +62,7 @@ internal static class NodeCertificates
         }
     }
 
-    /// <returns>Not verified; null when the certificate has none.</returns>
+    /// <returns>The unverified endorsement; null if the certificate has none.</returns>
     public static Endorsement? ReadEndorsement(X509Certificate2 certificate)
     {
         try
@@ -74,7 +77,7 @@ internal static class NodeCertificates
         }
     }
 
-    /// <param name="certificate">One that <see cref="Read"/> accepts.</param>
+    /// <param name="certificate">A certificate that <see cref="Read"/> accepts.</param>
     /// <param name="signer">The public part of a rotated key.</param>
     public static bool IsEndorsed(X509Certificate2 certificate, ByteString signer)
     {
@@ -86,7 +89,8 @@ internal static class NodeCertificates
         return endorsement.Signatures.Any(one => key.VerifyData(content, one.Span, HashAlgorithmName.SHA256));
     }
 
-    /// <summary>Covers every part of a certificate that Weir reads, because the first key may have leaked.</summary>
+    /// <summary>Returns the bytes that an endorsement signs. They cover every part of a certificate that Weir reads,
+    /// because the first key may have leaked.</summary>
     public static byte[] GetEndorsedContent(
         PublicKey key, byte[] grant, DateTimeOffset expiresAt, Endorsement endorsement)
     {

@@ -1,7 +1,7 @@
 namespace Weir.Node.Cluster.Enrolment;
 
 /// <summary>A token as the API lists it.</summary>
-/// <param name="Tenants">Empty: all.</param>
+/// <param name="Tenants">Empty for all tenants.</param>
 /// <param name="State">active, expired, revoked or rotated.</param>
 /// <param name="CreatedAt">Null, like <paramref name="ExpiresAt"/>, for the unnamed tokens of a role.</param>
 internal sealed record ListedToken(

@@ -4,9 +4,9 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>The writers that a node trusts. It follows from the node's own certificate, or from its join token.
-/// </summary>
-/// <param name="Cluster">The public part of the cluster's first key. It identifies the cluster for good.</param>
+/// <summary>Decides which writers a node trusts. It is derived from the node's own certificate, or from its join
+/// token.</summary>
+/// <param name="Cluster">The public part of the cluster's first key. It identifies the cluster permanently.</param>
 /// <param name="Rotated">The current key; null when the first one has never been rotated.</param>
 internal sealed record Trust(ByteString Cluster, Endorsement? Rotated = null)
 {
@@ -25,7 +25,8 @@ internal sealed record Trust(ByteString Cluster, Endorsement? Rotated = null)
         return new Trust(stored.Authority, NodeCertificates.ReadEndorsement(certificate));
     }
 
-    /// <summary>A confirmed writer is known by its own key, so it counts before it has the new cluster key.</summary>
+    /// <summary>Whether the certificate belongs to a trusted writer. A writer that was confirmed for a rotation is
+    /// identified by its own key, so it is trusted before it has the new cluster key.</summary>
     public bool IsWriter(X509Certificate2? shown) => NodeCertificates.Read(shown, Cluster) is { IsWriter: true } writer
         && (Rotated is null || Rotated.ConfirmedWriters.Contains(writer.Id)
             || NodeCertificates.IsEndorsed(shown!, Rotated.Signer));

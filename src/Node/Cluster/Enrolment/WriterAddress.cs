@@ -6,37 +6,40 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>Where a writer listens, and what it tells others.</summary>
-/// <param name="Listen">For hosts and other writers: gRPC.</param>
-/// <param name="Host">The name or address by which they reach it.</param>
-/// <param name="Port">Likewise; another one than that of <paramref name="Listen"/> behind a mapped port.</param>
-/// <param name="ActorPort">For other writers alone: Akka.</param>
+/// <summary>The address on which a writer listens, and the address that it advertises.</summary>
+/// <param name="Listen">The gRPC listener for hosts and other writers.</param>
+/// <param name="Host">The name or IP address by which other nodes reach the writer.</param>
+/// <param name="Port">The advertised port. With port mapping, it differs from the port of
+/// <paramref name="Listen"/>.</param>
+/// <param name="ActorPort">The Akka port, which only other writers use.</param>
 internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, int ActorPort)
 {
-    /// <summary>The next after that of the admin endpoint.</summary>
+    /// <summary>The port after the admin endpoint's default port.</summary>
     public const int PortDefault = 12346;
 
-    /// <summary>Not the next one, which is that of <c>weir serve-config</c>.</summary>
+    /// <summary>The default offset of the actor port from the listen port. It is not 1, because <c>weir
+    /// serve-config</c> uses that port.</summary>
     public const int ActorPortAfter = 2;
 
     public string Advertised => $"{Host}:{Port}";
 
-    /// <summary>Of the address that it listens on, or of this machine's main address if it listens on all.</summary>
+    /// <summary>The family of the listen address, or of this machine's main address if the writer listens on all
+    /// addresses.</summary>
     public AddressFamily Family { get; init; } = AddressFamily.InterNetwork;
 
-    /// <summary>Whether it is <c>host:port</c>, and nothing else.</summary>
+    /// <summary>Whether the address has exactly the form <c>host:port</c>.</summary>
     public static bool IsOne(string address) => address.LastIndexOf(':') is > 0 and var colon
         && Uri.CheckHostName(address[..colon]) != UriHostNameType.Unknown
         && (address[0] == '[' || address.IndexOf(':', StringComparison.Ordinal) == colon)
         && address[(colon + 1)..] is [>= '1' and <= '9', ..] port && ushort.TryParse(port, out _);
 
-    /// <summary>Adds the port where an address has none.</summary>
-    /// <exception cref="EnrolmentException">It is no address.</exception>
+    /// <summary>Appends the port if the address has none.</summary>
+    /// <exception cref="EnrolmentException">The address is invalid.</exception>
     public static string Complete(string address, int port) => IsOne(address) ? address
         : IsOne($"{address}:{port}") ? $"{address}:{port}"
         : throw new EnrolmentException($"{address} is not an address: use the form writer-1.example.com:{PortDefault}");
 
-    /// <exception cref="EnrolmentException">A setting is no address.</exception>
+    /// <exception cref="EnrolmentException">The listen or advertise address is invalid.</exception>
     public static WriterAddress Of(StoredMembership settings)
     {
         var text = settings.ListenAddress.Length > 0 ? settings.ListenAddress : $":{PortDefault}";
@@ -60,7 +63,7 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
         .Where(one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal)
         .OrderBy(one => one.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault(IPAddress.Loopback);
 
-    /// <summary>The addresses of the interface with the default route come first.</summary>
+    /// <summary>Lists this machine's addresses. Those of interfaces with a gateway come first.</summary>
     private static IEnumerable<IPAddress> ListOwn() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(one => one.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown)
         .Select(one => one.GetIPProperties()).OrderByDescending(one => one.GatewayAddresses.Count > 0)

@@ -9,20 +9,20 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>The connection to one address of a writer. It comes about when it is needed, and only with a writer of the
-/// node's own cluster, whatever its name is.</summary>
+/// <summary>A gRPC channel to one writer address. It connects on demand, and accepts only a writer of the node's own
+/// cluster. The server's host name is not checked.</summary>
 internal sealed class WriterChannel : IDisposable
 {
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ProbeWithin = TimeSpan.FromSeconds(5);
 
-    // The writer pings sooner, which is as good a sign of life.
+    // The writer pings more often, and its pings also show that the connection is alive.
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(20);
 
-    /// <param name="trust">Null: any server will do, so nothing secret is sent.</param>
-    /// <param name="own">Null before the enrolment.</param>
-    /// <param name="proxy">Null: the connection is direct.</param>
+    /// <param name="trust">If null, any server is accepted, so the caller must not send secrets.</param>
+    /// <param name="own">The node's client certificate. Null before the enrolment.</param>
+    /// <param name="proxy">Null for a direct connection.</param>
     public WriterChannel(string address, Trust? trust, SslStreamCertificateContext? own, ConfiguredProxy? proxy = null)
         : this(shown => trust is null || trust.IsWriter(shown as X509Certificate2), address, own, proxy)
     {
@@ -45,7 +45,7 @@ internal sealed class WriterChannel : IDisposable
             SslOptions = new SslClientAuthenticationOptions
             {
                 ClientCertificateContext = own, CertificateChainPolicy = NodeCertificates.NoChain,
-                AllowTlsResume = false, // a resumed session would have the certificate before the last
+                AllowTlsResume = false, // a resumed session would keep the previous certificate
                 RemoteCertificateValidationCallback = (_, shown, _, _) => accepts(shown),
             },
         })
@@ -64,7 +64,8 @@ internal sealed class WriterChannel : IDisposable
     public GrpcChannel Grpc { get; }
 
     /// <summary>Finds the cluster of the writer at an address from the TLS handshake. Sends no request.</summary>
-    /// <returns>The first that trusts it; null when the server is unreachable or a writer of none of them.</returns>
+    /// <returns>The first of <paramref name="clusters"/> that trusts the server; null if the server is unreachable or
+    /// not a writer of any of them.</returns>
     public static async Task<Trust?> IdentifyAsync(
         string address, Trust[] clusters, ConfiguredProxy? proxy, CancellationToken cancel)
     {
@@ -115,7 +116,8 @@ internal sealed class WriterChannel : IDisposable
         }
     }
 
-    /// <returns>Null unless the proxy has refused the tunnel. A 5xx says that it cannot reach the writer.</returns>
+    /// <returns>The HTTP status with which the proxy rejected the tunnel, or null. A 5xx status also gives null: it
+    /// means that the proxy cannot reach the writer.</returns>
     public static int? FindProxyStatus(RpcException failure) => ListCauses(failure).OfType<HttpRequestException>()
         .Where(cause => cause.HttpRequestError == HttpRequestError.ProxyTunnelError)
         .Select(cause => (int?)cause.StatusCode).FirstOrDefault(status => status < 500);

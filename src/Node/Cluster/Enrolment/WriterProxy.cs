@@ -14,7 +14,7 @@ internal static class WriterProxy
     public const string Description = "HTTP CONNECT proxy through which a host reaches the writers, as "
         + $"http://user:password@host:port. Use {Variable} if it contains a password.";
 
-    /// <summary>Never quotes the URL, which may contain a password.</summary>
+    /// <summary>The error message for an invalid URL. It never quotes the URL, which may contain a password.</summary>
     public const string Invalid = $"{Flag} is invalid: expected http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, "
         + "with special characters in the password percent-encoded";
 

@@ -10,7 +10,7 @@ namespace Weir.Node.Cluster.Hosts;
 /// configuration was changed, so the fleet would otherwise look healthy.</summary>
 internal static class FailedStartReport
 {
-    /// <summary>The exit waits for the report. This is enough to pass over two unreachable writers.</summary>
+    /// <summary>The exit waits this long for the report. It is enough to skip two unreachable writers.</summary>
     private static readonly TimeSpan SendWithin = TimeSpan.FromSeconds(10);
 
     /// <summary>Best effort. Does nothing unless the storage folder is that of an enrolled host.</summary>

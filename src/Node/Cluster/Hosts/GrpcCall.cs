@@ -4,8 +4,8 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>Either side of a gRPC call with two streams.</summary>
-/// <param name="end">Ends the call; null on a server, where it ends with its method.</param>
+/// <summary>The client or server side of a bidirectional streaming gRPC call.</summary>
+/// <param name="end">Disposed to end the call. Null on a server, where the call ends when its method returns.</param>
 internal sealed class GrpcCall<TSent, TReceived>(
     IAsyncStreamWriter<TSent> writer, IAsyncStreamReader<TReceived> reader, IDisposable? end = null)
     : ICall<TSent, TReceived>
@@ -24,7 +24,7 @@ internal sealed class GrpcCall<TSent, TReceived>(
         }
         catch (Exception failure) when (CallFault.IsOne(failure))
         {
-            // A server that has answered and ended takes nothing more. Its answer is still to be read.
+            // A server that has answered and ended the call accepts no more messages. Its answer can still be read.
             if (failure is not RpcException { StatusCode: StatusCode.OK }) throw CallFault.Of(failure, cancel);
         }
     }
@@ -50,7 +50,7 @@ internal sealed class GrpcCall<TSent, TReceived>(
     public void Dispose() => end?.Dispose();
 }
 
-/// <summary>The ways in which gRPC says that a call is over.</summary>
+/// <summary>Recognises and translates the exceptions with which gRPC reports that a call has ended.</summary>
 internal static class CallFault
 {
     public static bool IsOne(Exception failure) => failure

@@ -12,7 +12,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>What every member has, a writer too: the way of its own lines to the writers.</summary>
+/// <summary>The path from a node's own spool to the writers. Every member has one, including the writers.</summary>
 internal sealed class HostSide : IDisposable
 {
     private readonly Membership _member;
@@ -20,7 +20,7 @@ internal sealed class HostSide : IDisposable
     private readonly Signal _learned = new();
     private readonly StoredMembership _saved; // as it was at the start
 
-    /// <param name="linkTrouble">Why no writer has told its endpoints; null when one has.</param>
+    /// <param name="linkTrouble">Returns why no writer has sent its endpoints, or null if one has.</param>
     public HostSide(
         Membership member, IMaterializer streams, Func<Fault?> linkTrouble, NodeEvents events, TimeProvider time,
         ConfiguredProxy? proxy = null)
@@ -41,19 +41,21 @@ internal sealed class HostSide : IDisposable
 
     public WritersRoute Route { get; }
 
-    /// <summary>Names from the node's own configuration, now or earlier, for which something waits.</summary>
+    /// <summary>Lists the endpoints from the node's own current or earlier configuration that still have a
+    /// backlog.</summary>
     public static IEnumerable<string> OwnEndpointsOf(NodeDelivery delivery) => delivery.Lanes
         .Where(lane => lane.BacklogFragments > 0 && !lane.Lane.Endpoint.StartsWith('@'))
         .Select(lane => lane.Lane.Endpoint).Distinct().Take(OfferLimits.OwnEndpointsMax);
 
-    /// <summary>A writer has been heard of at this address.</summary>
+    /// <summary>Adds a writer's address to the stored directory, unless it is already known.</summary>
     public void Remember(string address)
     {
         if (!_member.Addresses.Contains(address))
             Learn(new FleetDirectory { Writers = { _member.Stored.Directory?.Writers ?? [], address } });
     }
 
-    /// <summary>Never waits: a spool that is slow must not hold up the link.</summary>
+    /// <summary>Accepts a directory from a writer. It is applied in the background, because a slow spool must not block
+    /// the link.</summary>
     public void Learn(FleetDirectory directory)
     {
         _member.Learn(directory);
@@ -61,7 +63,7 @@ internal sealed class HostSide : IDisposable
         _learned.Set();
     }
 
-    /// <summary>Stores what was learned and puts it in force, until it is cancelled.</summary>
+    /// <summary>Applies and saves each change of the membership, until it is cancelled.</summary>
     public async Task FollowAsync(NodeDelivery delivery, TimeProvider time, CancellationToken cancel)
     {
         var (saved, adopted) = (_saved, (FleetDirectory?)null);
@@ -72,7 +74,7 @@ internal sealed class HostSide : IDisposable
             var stored = _member.Stored;
             try
             {
-                // In force first: on a full disk, delivering is what makes room.
+                // Apply before saving: on a full disk, delivery is what frees space.
                 if (stored.Directory is { } directory && !directory.Equals(adopted))
                     await delivery.RerouteAsync(() => Route.Adopt(directory.Endpoints), cancel);
                 adopted = stored.Directory;
@@ -93,7 +95,7 @@ internal sealed class HostSide : IDisposable
     public Task SearchAsync(TimeProvider time, CancellationToken cancel) =>
         new WriterSearch(Route.Addresses, Calls.ProbeAsync, time).RunAsync(cancel);
 
-    /// <summary>The next connection has the new certificate.</summary>
+    /// <summary>Replaces the node's certificate. The next connection uses the new one.</summary>
     public void Renew(Google.Protobuf.ByteString certificate) => Store(stored => stored.Certificate = certificate);
 
     /// <summary>Changes the membership, which is saved in the background.</summary>

@@ -44,8 +44,8 @@ internal sealed class LedgerReporter
         return _latest;
     }
 
-    /// <summary>Like <see cref="ReadFinalAsync"/>, for the totals by tenant. They are too large for each report.
-    /// </summary>
+    /// <summary>Like <see cref="ReadFinalAsync"/>, but reads the totals by tenant, which are too large to send with
+    /// each report.</summary>
     public async Task<ByteString> ReadByTenantAsync()
     {
         try

@@ -17,8 +17,10 @@ internal static class OnDemand
         source.SelectOnDemand<TIn, TOut>(step!, _ => 1, costMax: 1, slowAfter: Timeout.InfiniteTimeSpan);
 
     /// <summary>Runs steps concurrently, and emits their results as they complete. Null results are skipped.</summary>
-    /// <param name="costMax">No step starts while the running ones cost this much.</param>
-    /// <param name="slowAfter">A step that takes longer stops counting, so that it does not block others.</param>
+    /// <param name="costMax">No new step starts while the total cost of the running steps is at least this
+    /// high.</param>
+    /// <param name="slowAfter">A step that takes longer no longer counts towards the total cost, so that it does not
+    /// block other steps.</param>
     public static Source<TOut, NotUsed> SelectOnDemand<TIn, TOut>(
         this Source<TIn, NotUsed> source, Func<TIn, Task<TOut?>> step, Func<TIn, int> costOf, long costMax,
         TimeSpan slowAfter)
@@ -46,7 +48,7 @@ internal static class OnDemand
         private readonly FlowShape<TIn, TOut> _shape;
         private readonly Steps<TIn, TOut> _steps;
         private readonly Action<Action> _runInStage;
-        private readonly Queue<TOut> _results = new(); // of steps that were running when the demand ended
+        private readonly Queue<TOut> _results = new(); // from steps that were running when the demand ended
         private long _cost;
         private int _running;
 
@@ -67,7 +69,8 @@ internal static class OnDemand
 
         public override void OnUpstreamFinish() => Advance();
 
-        /// <summary>An element that arrives after the demand has ended stays in the inlet.</summary>
+        /// <summary>Emits a result, and starts or pulls the next element if possible. An element that arrives after the
+        /// demand has ended stays in the inlet.</summary>
         private void Advance()
         {
             if (IsAvailable(_shape.Outlet) && _results.TryDequeue(out var result)) Push(_shape.Outlet, result);

@@ -7,14 +7,15 @@ using Weir.Routing.Cluster.Hosts;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>Lets any node answer for the whole fleet. A request about it that carries an operator or reader token
-/// goes to a writer, which checks the token. Without one, a host answers for itself alone.</summary>
+/// <summary>Lets any node answer for the whole fleet. A request about the fleet that carries an operator or reader
+/// token is forwarded to a writer, which checks the token. Without such a token, a host answers only for
+/// itself.</summary>
 internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses)
 {
-    /// <summary>Below this, a writer has the routes of the fleet on the port for hosts.</summary>
+    /// <summary>The path prefix under which a writer serves the fleet's API routes on its port for hosts.</summary>
     public const string Prefix = "/operator";
 
-    /// <summary>Writers that are tried for one request.</summary>
+    /// <summary>The maximum number of writers that are tried for one request.</summary>
     private const int AttemptsMax = 3;
 
     private const int BodyBytesMax = 1 << 20;
@@ -25,7 +26,8 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
         "services", "hosts", "logs", "tokens", "history", "config", "alerts", "series",
     ];
 
-    /// <summary>Requests stay with one writer, because only the one that runs a check knows its progress.</summary>
+    /// <summary>The writer that answered last. Requests stay with it, because only the writer that runs a check knows
+    /// its progress.</summary>
     private volatile string? _answered;
 
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>
@@ -77,7 +79,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
                 _answered = null;
                 addresses.NoteFailure(address);
                 failures[address] = away.GetBaseException().Message;
-                // What changes something may have been done.
+                // Do not repeat a request that changes state: the writer may have executed it.
                 if (!HttpMethods.IsGet(asked.Method) && !WasNotSent(away)) break;
             }
         }
@@ -88,7 +90,8 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
             $"no writer is reachable: {tried}; omit the operator token to query only this node");
     }
 
-    /// <summary>The connection was never established, so another writer can get the request.</summary>
+    /// <summary>Whether the connection was never established, so that the request can safely go to another
+    /// writer.</summary>
     internal static bool WasNotSent(Exception failure) => failure is HttpRequestException
     {
         HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError
@@ -97,7 +100,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
 
     private static async Task CopyAsync(HttpResponseMessage answer, HttpContext context)
     {
-        // A tail may stand still for as long as it likes.
+        // A live tail may be idle indefinitely.
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate) rate.MinDataRate = null;
         context.Response.StatusCode = (int)answer.StatusCode;
         foreach (var (name, values) in answer.Headers.Concat(answer.Content.Headers))

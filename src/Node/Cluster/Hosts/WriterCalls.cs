@@ -9,15 +9,16 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>A node's calls to writers: gRPC, over one connection for each address. Any thread.</summary>
+/// <summary>Makes a node's gRPC calls to writers, over one connection for each address. Thread-safe.</summary>
 internal sealed class WriterCalls(Membership member, IMaterializer streams, TimeProvider time, ConfiguredProxy? proxy)
     : IWriterCalls, IDisposable
 {
-    /// <summary>With more addresses, all channels are made anew: writers in containers have new ones all the
-    /// time.</summary>
+    /// <summary>Above this number, all channels are recreated. Writers in containers change their addresses
+    /// often.</summary>
     private const int ChannelsMax = 256;
 
-    /// <summary>Even on a slow link, a writer says something every 4 s while it has an offer.</summary>
+    /// <summary>A connection counts as silent after this time. Even on a slow link, a writer sends a message every 4 s
+    /// while it has an offer.</summary>
     private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(6);
 
     private readonly Dictionary<string, Connection> _connections = new(StringComparer.Ordinal);
@@ -49,7 +50,7 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
     public Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync) =>
         HostGraph.Create(readSpoolAsync).RunWith(Sink.Ignore<IOfferAttempt>(), streams);
 
-    /// <remarks>The node is enrolled.</remarks>
+    /// <remarks>The node must be enrolled.</remarks>
     public WriterChannel ChannelTo(string address) => Connect(address).Channel;
 
     /// <inheritdoc cref="WriterChannel.ProbeAsync"/>

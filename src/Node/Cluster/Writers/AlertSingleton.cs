@@ -10,7 +10,7 @@ internal static class AlertSingleton
     public const string Role = "alerts";
 
     /// <param name="ready">Completes when the writer knows its inventory of hosts.</param>
-    /// <returns>Tells whether this writer has the singleton.</returns>
+    /// <returns>A function that returns whether the singleton runs on this writer.</returns>
     public static Func<bool> Register(WriterCluster cluster, Task ready)
     {
         var instances = 0; // the actor of a system that was replaced can stop late

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Rate-limits the warnings and errors of Akka.Cluster, which reports every attempt to reach a writer that is
-/// down. Repeats are logged at debug level. Any thread.</summary>
+/// down. Repeats are logged at debug level. Thread-safe.</summary>
 internal sealed class ClusterLog(IProcessLog log, TimeProvider time) : IProcessLog
 {
     public static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(5);
@@ -28,7 +28,8 @@ internal sealed class ClusterLog(IProcessLog log, TimeProvider time) : IProcessL
     public void Print(string component, string message, params ReadOnlySpan<LogField> fields) =>
         log.Print(component, message, fields);
 
-    /// <returns>Repeats since this kind was last logged; null when this one is suppressed too.</returns>
+    /// <returns>The number of repeats since this kind of message was last logged; null if this message is suppressed
+    /// too.</returns>
     private int? Count(LogSeverity severity, string message)
     {
         var words = message.Split(' ').Where(word => word.All(char.IsAsciiLetter)).Take(WordsCompared);

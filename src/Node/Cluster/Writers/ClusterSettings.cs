@@ -16,15 +16,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Makes the actor system by which a writer is a member of its cluster.</summary>
+/// <summary>Configures and creates the actor system through which a writer is a member of the Akka cluster.</summary>
 internal sealed record ClusterSettings(
     string Id, WriterAddress Address, JournalDatabase Database, WriterKeys Keys, RefusalEvents Refused)
 {
-    /// <summary>Begin the roles by which members tell each other their id, and where hosts reach them.</summary>
+    /// <summary>Prefixes of the Akka roles in which members publish their id and their address for hosts.</summary>
     public const string IdRole = "id-", AddressRole = "at-";
 
-    // Each setting differs from Akka's default, which is in parentheses. No lane waits for any of them: a writer
-    // stands in for an owner that the cluster does not name.
+    // Each setting differs from Akka's default, which is in parentheses. None of them delays a lane: while the cluster
+    // names no owner for a slot, a writer stands in.
     private const string Tuning = """
         akka.cluster {
           # (1s each) The defaults cost an idle writer three times as much CPU time.

@@ -141,7 +141,8 @@ internal sealed class ConfigRoutes(
         };
     }
 
-    /// <summary>Any writer can become the coordinator, so each has to understand the change.</summary>
+    /// <summary>Rejects a change that a writer of an older release does not support, because any writer can become the
+    /// coordinator.</summary>
     private async Task<bool> TryRejectForOlderWriterAsync(HttpContext context, ChangeRequest request)
     {
         var isControlled = request.Pause || request.Controls is not null;

@@ -5,7 +5,7 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Keeps the decisions of this writer and those of distributed data the same.</summary>
+/// <summary>Synchronises this writer's decisions with Akka Distributed Data, in both directions.</summary>
 internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
 {
     private static readonly TimeSpan WriteWithin = TimeSpan.FromSeconds(5);
@@ -51,7 +51,7 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
         switch (message)
         {
             case ClusterDecision decision when _seen.GetValueOrDefault(KeyOf(decision))?.Covers(decision) != true:
-                // An enrolment can wait for the next round of gossip, and they come in thousands.
+                // Enrolments come in thousands and are not urgent, so they wait for the next round of gossip.
                 Publish(
                     KeyOf(decision), [decision],
                     decision.Enrolled is null ? new WriteAll(WriteWithin) : WriteLocal.Instance);
@@ -60,7 +60,7 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
                 _seen[changed.Key.Id] = set;
                 foreach (var decision in set.All) decisions.Merge(decision);
                 break;
-            default: break; // a write that has not reached all is gossiped all the same
+            default: break; // a write that has not reached all members is still gossiped
         }
     }
 

@@ -6,42 +6,46 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The persistent actor of a writer. It journals each decision that comes in force, this writer's own and
-/// those of others, and brings them back at a start.</summary>
-/// <remarks>Decisions are in force without it. When its database fails it stops, is started again, and stores what it
-/// has missed. A database can also lose confirmed writes in a failover, so the actor counts its rows from time to time,
+/// <summary>The persistent actor of a writer. It journals each decision that takes effect, whichever writer made it,
+/// and restores the decisions at startup.</summary>
+/// <remarks>Decisions take effect without this actor. When the database fails, the actor is restarted and stores what
+/// it has missed. A database can also lose confirmed writes in a failover, so the actor counts its rows periodically,
 /// and replaces missing ones with a snapshot.</remarks>
 internal sealed class DecisionJournal(JournalDatabase database, Decisions decisions, JournalHealth health)
     : UntypedPersistentActor, IWithTimers
 {
-    /// <summary>Decisions between two snapshots, and so about the most that a start replays.</summary>
+    /// <summary>The number of decisions between two snapshots, and so roughly the most that a start replays.</summary>
     public const int SnapshotEvery = 10_000;
 
-    /// <summary>A larger decision, such as one with a month of ledger totals, counts as several.</summary>
+    /// <summary>A decision larger than this, such as one with a month of ledger totals, counts as several towards the
+    /// next snapshot.</summary>
     private const int DecisionBytes = 1024;
 
     private static readonly TimeSpan RestartMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan VerifyEvery = TimeSpan.FromMinutes(1);
 
-    /// <summary>The backlog reports of one round arrive one by one.</summary>
+    /// <summary>How long backlog reports are collected for one event, because those of one round arrive one by
+    /// one.</summary>
     private static readonly TimeSpan GatherFor = TimeSpan.FromSeconds(1);
 
     private readonly IActorRef _self = Context.Self;
     private readonly StoredDecisions _stored = new();
     private readonly Dictionary<string, ClusterDecision> _reports = []; // by subject; they wait for a shared event
-    private long _extraSinceSnapshot; // what events count for beyond their sequence numbers
-    private long _snapshotAt; // the sequence number of the last attempt
-    private long _keptAt; // and of the last snapshot that is stored
+    private long _extraSinceSnapshot; // extra weight of large events since the last snapshot
+    private long _snapshotAt; // sequence number of the last snapshot attempt
+    private long _keptAt; // sequence number of the last stored snapshot
     private long _gaps; // sequence numbers after that snapshot that had no event at the recovery
     private long _replayed;
     private int _pending; // events that are being written
     private volatile bool _isRecovered;
 
-    /// <summary>Those who wait for the snapshot that replaces lost rows; null unless it is being saved.</summary>
+    /// <summary>The actors that wait for the snapshot that replaces lost rows. Null unless that snapshot is being
+    /// saved.</summary>
     private List<IActorRef>? _repair;
 
-    /// <summary>Is answered with itself when the database has all that is in force by now.</summary>
+    /// <summary>Asks the actor to store all current decisions. The reply is another <see cref="Flush"/>, once they are
+    /// stored.</summary>
     public sealed record Flush : INoSerializationVerificationNeeded;
 
     private sealed record Queued(Flush Flush) : INoSerializationVerificationNeeded;
@@ -50,7 +54,7 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
 
     private sealed record Verify : INoSerializationVerificationNeeded;
 
-    /// <param name="Asker">Has sent a <see cref="Flush"/>.</param>
+    /// <param name="Asker">The sender of the <see cref="Flush"/>; null for the periodic check.</param>
     private sealed record Verified(long LostRows, IActorRef? Asker) : INoSerializationVerificationNeeded;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -121,9 +125,9 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
             case SaveSnapshotFailure unrepaired when _repair is not null:
                 Fail(unrepaired.Cause);
                 break;
-            // Akka logs a failed snapshot or deletion. The events are still there, and the next one tries again.
+            // Akka logs a failed snapshot or deletion. The events are still stored, and the next snapshot tries again.
             case ClusterDecision or DeleteMessagesSuccess or DeleteSnapshotsSuccess: break;
-            case Flush flush: // it may have waited for the recovery, and so be ahead of what that has posted
+            case Flush flush: // requeued, to follow the decisions that the recovery has posted
                 Self.Forward(new Queued(flush));
                 break;
             case Queued(var flush):
@@ -153,13 +157,14 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
         base.PostStop();
     }
 
-    /// <summary>Akka's plugins report nothing while they cannot connect at their start: they only try again.</summary>
+    /// <summary>Reports a failed ping. Akka's plugins retry silently while they cannot connect at startup.</summary>
     private void NotePing(Task ping)
     {
         if (ping.Exception?.InnerException is { } failure && !_isRecovered) health.NoteRecoveryFailure(failure);
     }
 
-    /// <summary>No later event undoes a revocation, so it need not wait for a recovery that may stall.</summary>
+    /// <summary>Replays a decision. A revocation takes effect at once, because no later event undoes it and the
+    /// recovery may stall.</summary>
     private void Replay(ClusterDecision decision)
     {
         if (_stored.TryAdd(decision) && Decisions.IsRevocation(decision)) decisions.Merge(decision);
@@ -210,7 +215,7 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
         _repair = null;
     }
 
-    /// <summary>The next life of the actor compares the journal with the decisions in force.</summary>
+    /// <summary>Stops the actor. After its restart, it stores the decisions that the journal lacks.</summary>
     private void Fail(Exception cause)
     {
         health.NoteFailure(cause);

@@ -9,7 +9,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary><c>/api/v1/hosts</c> and the limits of tenants: what operators decide for the whole cluster.</summary>
+/// <summary>The API routes with which operators decide for the whole cluster: <c>/api/v1/hosts</c> and the tenant
+/// limits.</summary>
 /// <param name="publish">As <see cref="DecisionSync.PublishAsync"/>.</param>
 internal sealed class DecisionRoutes(
     Decisions decisions, KnownWriters writers, HostInventory inventory,
@@ -95,7 +96,7 @@ internal sealed class DecisionRoutes(
         var wanted = (string)context.Request.RouteValues["id"]!;
         var named = writers.All.FindAll(one => one.Id == wanted || one.Name == wanted);
 
-        // A forgotten namesake counts only if no other node has the name.
+        // A writer that is already forgotten matches only if no other node has that name.
         if (named.Exists(writer => !writer.IsForgotten) || FindHosts(wanted).Count > 0)
             named.RemoveAll(writer => writer.IsForgotten);
         if (named.FindAll(one => !writers.IsRunning(one.Id)) is [var first, ..] stopped)
@@ -108,8 +109,8 @@ internal sealed class DecisionRoutes(
         else await ForgetHostAsync(context, wanted, isRunningWriter: named.Count > 0);
     }
 
-    /// <summary>A name stands for all hosts of that name that are not running: a reinstalled host has a new id.
-    /// </summary>
+    /// <summary>Forgets all hosts of that name that are not running. There can be several, because a reinstalled host
+    /// has a new id.</summary>
     private async Task ForgetHostAsync(HttpContext context, string wanted, bool isRunningWriter)
     {
         var named = FindHosts(wanted);
@@ -136,7 +137,8 @@ internal sealed class DecisionRoutes(
         }
     }
 
-    /// <summary>Takes ids, which a client has listed before. A host that has returned since then is left out.</summary>
+    /// <summary>Forgets the hosts whose ids the client has listed. A host that has returned since then is
+    /// skipped.</summary>
     private async Task ForgetHostsAsync(HttpContext context)
     {
         var ids = context.Request.Query["id"];

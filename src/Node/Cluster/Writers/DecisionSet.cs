@@ -5,10 +5,10 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Decisions as distributed data. Two sets merge by the rule of <see cref="Decisions"/>.</summary>
+/// <summary>A set of decisions as an Akka CRDT. Two sets merge by the rule of <see cref="Decisions"/>.</summary>
 internal sealed class DecisionSet : IReplicatedData<DecisionSet>
 {
-    // Sorted: writers compare the hashes of its bytes.
+    // Sorted, because writers compare the hashes of the serialized set.
     private readonly ImmutableSortedDictionary<string, ClusterDecision> _bySubject;
 
     private DecisionSet(ImmutableSortedDictionary<string, ClusterDecision> bySubject) => _bySubject = bySubject;
@@ -18,11 +18,12 @@ internal sealed class DecisionSet : IReplicatedData<DecisionSet>
 
     public IEnumerable<ClusterDecision> All => _bySubject.Values;
 
-    /// <summary>Whether it has this decision, or one that wins over it.</summary>
+    /// <summary>Whether the set has this decision, or one that supersedes it.</summary>
     public bool Covers(ClusterDecision decision) =>
         !Decisions.Wins(decision, _bySubject.GetValueOrDefault(Decisions.SubjectOf(decision)));
 
-    /// <summary>Leaves out the records that an expiry covers. Every writer does, so the sets still converge.</summary>
+    /// <summary>Returns the set with these decisions merged in, without the records that an expiry covers. Every writer
+    /// drops the same records, so the sets still converge.</summary>
     public DecisionSet With(IEnumerable<ClusterDecision> decisions)
     {
         var merged = _bySubject.ToBuilder();

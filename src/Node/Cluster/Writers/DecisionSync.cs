@@ -16,7 +16,8 @@ internal sealed class DecisionSync(
     Membership member, HostSide side, WriterCluster cluster, Decisions decisions, KnownWriters writers,
     WriterKeys keys, JournalHealth journal, IProcessLog log, TimeProvider time)
 {
-    /// <summary>After this, a writer with a founding token starts alone, and any other new one is reported.</summary>
+    /// <summary>After this wait, a writer with a founding token starts alone. Any other new writer reports a fault and
+    /// keeps waiting.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
@@ -35,11 +36,12 @@ internal sealed class DecisionSync(
     /// <summary>Completes when the writer may serve.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Null unless a new writer finds no other.</summary>
+    /// <summary>The fault of a new writer that cannot fetch the decisions from any other writer; otherwise
+    /// null.</summary>
     public Fault? Trouble =>
         _isLate && !Ready.IsCompleted ? FleetFaults.DecisionsMissing.Create() with { Since = _startedAt } : null;
 
-    /// <summary>Those that are down too, unless they are forgotten.</summary>
+    /// <summary>All other writers that are not forgotten, including those that are down.</summary>
     public IEnumerable<KnownWriter> OtherWriters => writers.All
         .UnionBy(
             cluster.Members.Select(one => new KnownWriter { Id = one.Id, Name = one.Address, Address = one.Address }),
@@ -73,7 +75,7 @@ internal sealed class DecisionSync(
             await Task.Delay(Pause.Delay(round), time, cancel);
         }
 
-        // Stored first: an operator may remove the other writers as soon as this one is ready.
+        // Store the decisions first: an operator may remove the other writers as soon as this one is ready.
         while (journal.Trouble is null && !await cluster.FlushAsync()) cancel.ThrowIfCancellationRequested();
         if (start != FirstStart.Done) side.Store(stored => stored.FirstStart = FirstStart.Done);
         _ready.TrySetResult();
@@ -96,8 +98,9 @@ internal sealed class DecisionSync(
         }
     }
 
-    /// <summary>Stores decisions that are in force here, and sends them to every known writer.</summary>
-    /// <returns>With the names of the writers that will only learn them by gossip.</returns>
+    /// <summary>Stores decisions that are in effect on this writer, and sends them to every known writer.</summary>
+    /// <returns>Whether the decisions are stored, and the names of the writers that will only learn them by
+    /// gossip.</returns>
     public async Task<(bool IsStored, string[] Unreached)> PublishAsync(List<ClusterDecision> decided)
     {
         var storing = cluster.FlushAsync();
@@ -115,7 +118,7 @@ internal sealed class DecisionSync(
         await fetchingKey;
         if (keys.IsLeftOut || start == FirstStart.Done || replies.Contains(Reply.Complete)) return true;
         if (replies.Contains(Reply.OlderRelease)) return await cluster.TryReadDecisionsAsync(cancel);
-        // The cluster is new when all its writers are. An address that leads back here may be a load balancer.
+        // The cluster is new if all its writers are new. An address that leads back here may be a load balancer.
         return start == FirstStart.Founding && !replies.Contains(Reply.None)
             && (replies.Count == 0 || replies.Contains(Reply.Incomplete));
     }

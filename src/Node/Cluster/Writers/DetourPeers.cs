@@ -6,7 +6,7 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Asks the writers that are linked to this one, over gRPC.</summary>
+/// <summary>Sends detour requests over gRPC to the writers that are linked to this one.</summary>
 internal sealed class DetourPeers(KnownWriters known, WriterCalls calls, TimeProvider time) : IDetourPeers
 {
     private static readonly TimeSpan AnswerWithin = EndpointTest.Within + TimeSpan.FromSeconds(2);

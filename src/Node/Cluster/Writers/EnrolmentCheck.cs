@@ -27,8 +27,8 @@ internal sealed class EnrolmentCheck(Decisions decisions, TokenRegistry tokens, 
         return decisions.IsRevoked(NodeCertificates.IdOf(key)) ? Refusals.Revoked : null;
     }
 
-    /// <summary>The token's signature is valid, so a stranger cannot change the status through a refusal here.
-    /// </summary>
+    /// <summary>Checks whether the token is revoked or expired. Its signature is already verified, so an outsider
+    /// cannot affect <c>weir status</c> through a rejection here.</summary>
     private Refusal? CheckToken(EnrolmentRequest request, DateTimeOffset now)
     {
         var id = GetId(request.Token);

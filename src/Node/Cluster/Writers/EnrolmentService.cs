@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Gives a certificate to a node that has a token.</summary>
+/// <summary>Issues a certificate to a node that presents a valid join token.</summary>
 internal sealed class EnrolmentService(
     WriterKeys keys, EnrolmentCheck check, TokenRegistry tokens, HostInventory hosts, Directories directories,
     RefusalEvents refusals, IProcessLog log, TimeProvider time) : Enrolments.EnrolmentsBase
@@ -32,7 +32,7 @@ internal sealed class EnrolmentService(
         {
             Certificate = authority.Issue(EnrolmentCheck.ReadKey(request)!, grant, now),
             Key = grant.IsWriter ? authority.Key : null,
-            // The endpoints come with the first link, when the host has said what its own ones were.
+            // The directory gets its endpoints on the first link, when the host has named its own endpoints.
             Directory = new FleetDirectory { Writers = { directory.Writers } },
             Endpoints = { directory.Endpoints },
         };

@@ -19,14 +19,14 @@ internal sealed class HistoryRoutes(ActionHistory history) : IAdminRoutes
 
     /// <summary>Serves a request. Every POST to a route of the fleet that succeeds is recorded, so a new route needs
     /// no code here.</summary>
-    /// <param name="path">As on the admin endpoint: <c>/api/v1/TARGET/ACTION</c>.</param>
+    /// <param name="path">The path as on the admin endpoint: <c>/api/v1/TARGET/ACTION</c>.</param>
     /// <param name="actor">The name of the request's token; "" without one.</param>
     public async Task ServeAsync(HttpContext context, RequestDelegate next, PathString path, string actor)
     {
         if (HttpMethods.IsPost(context.Request.Method) && OperatorProxy.IsAboutFleet(path)
             && path != FleetPlanRoutes.Route && path != CheckReport.FleetRoute) // these change nothing
         {
-            // Before the answer leaves: who has the answer finds the entry.
+            // Record it before the response is sent, so that a client that has the response also finds the entry.
             context.Response.OnStarting(() =>
             {
                 if (context.Response.StatusCode < StatusCodes.Status300MultipleChoices

@@ -6,8 +6,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Reads what a host says. A chunk lies in rented memory, and is valid until the next message is asked for.
-/// </summary>
+/// <summary>Reads a host's messages. A chunk is in pooled memory, and is valid until the next message is
+/// read.</summary>
 /// <remarks>With the generated parser, every byte that a writer forwards would become garbage.</remarks>
 internal sealed class HostMessageReader(IAsyncStreamReader<HostMessageReader.Received> messages)
     : IAsyncStreamReader<HostMessage>
@@ -22,14 +22,15 @@ internal sealed class HostMessageReader(IAsyncStreamReader<HostMessageReader.Rec
 
     public async Task<bool> MoveNext(CancellationToken cancellationToken)
     {
-        // Only here: when a call ends otherwise, a send to another writer may still read the chunk.
+        // Return the buffer only here: if the call ends in another way, a send to another writer may still be reading
+        // the chunk.
         if (_last?.Rented is { } rented) ArrayPool<byte>.Shared.Return(rented);
         _last = null;
         if (await messages.MoveNext(cancellationToken)) _last = messages.Current;
         return _last is not null;
     }
 
-    /// <exception cref="InvalidProtocolBufferException">It is malformed.</exception>
+    /// <exception cref="InvalidProtocolBufferException">The payload is malformed.</exception>
     public static Received Parse(in ReadOnlySequence<byte> payload)
     {
         var rented = ArrayPool<byte>.Shared.Rent((int)payload.Length);
@@ -43,6 +44,6 @@ internal sealed class HostMessageReader(IAsyncStreamReader<HostMessageReader.Rec
         return new(message, Rented: null);
     }
 
-    /// <param name="Rented">From the shared pool, where the message is a chunk.</param>
+    /// <param name="Rented">The array from the shared pool if the message is a chunk; otherwise null.</param>
     public sealed record Received(HostMessage Message, byte[]? Rented);
 }

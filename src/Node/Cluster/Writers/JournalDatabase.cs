@@ -9,8 +9,8 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Where a writer journals the decisions of its cluster.</summary>
-/// <param name="Provider">As Akka.Persistence.Sql names it.</param>
-/// <param name="Id">Of this writer's events in it.</param>
+/// <param name="Provider">The provider name for Akka.Persistence.Sql.</param>
+/// <param name="Id">The persistence id of this writer's events.</param>
 /// <param name="Location">The path or the server, without credentials.</param>
 internal sealed record JournalDatabase(string Provider, Secret Connection, string Id, Fact Location)
 {
@@ -31,8 +31,9 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
     private const int SqliteBusy = 5;
     private const int AnswerWithinSeconds = 60;
 
-    /// <param name="postgres">A URL or a connection string; null: a file beside the membership.</param>
-    /// <exception cref="EnrolmentException">It is neither.</exception>
+    /// <param name="postgres">A PostgreSQL URL or connection string. If null, an SQLite file beside the membership is
+    /// used.</param>
+    /// <exception cref="EnrolmentException">The value is neither a valid URL nor a connection string.</exception>
     public static JournalDatabase Of(Secret? postgres, Membership member)
     {
         if (postgres is null)
@@ -50,7 +51,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
             new Fact("server", $"{server.Host}:{server.Port}"));
     }
 
-    /// <summary>Whether the database was too slow, as opposed to having refused.</summary>
+    /// <summary>Whether the database was too slow, as opposed to having rejected the request.</summary>
     public static bool IsTimeout(Exception? failure) => failure is not null
         && (failure is TimeoutException or OperationCanceledException or Akka.Persistence.RecoveryTimedOutException
             || failure is SqliteException { SqliteErrorCode: SqliteBusy } || IsTimeout(failure.InnerException));
@@ -58,9 +59,9 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
     /// <summary>Fails if the database refuses connections. It need not have its tables yet.</summary>
     public Task PingAsync() => QueryAsync(Provider == Sqlite ? "select count(*) from sqlite_master" : "select 1");
 
-    /// <summary>Counts in the index what a recovery needs. The highest sequence number would not show a loss once a
-    /// later event has been stored, and Akka has no other query short of a replay.</summary>
-    /// <returns>The events after the snapshot up to the last one, and 1 for the snapshot itself.</returns>
+    /// <summary>Counts the rows that a recovery needs, using the index. The highest sequence number would not reveal a
+    /// loss once a later event has been stored, and Akka's only other query is a replay.</summary>
+    /// <returns>The number of events after the snapshot up to the last event, plus 1 if the snapshot exists.</returns>
     public Task<long> CountRowsAsync(long snapshot, long lastEvent) => QueryAsync(
         """
         select (select count(*) from snapshot where persistence_id = @id and sequence_number = @snapshot)
@@ -69,7 +70,8 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         """,
         ("id", Id), ("snapshot", snapshot), ("last", lastEvent));
 
-    /// <summary>After a failover, the next write would fail on a connection to the former server.</summary>
+    /// <summary>Clears the connection pool. After a failover, the next write would otherwise fail on a connection to
+    /// the former server.</summary>
     public void CloseIdleConnections()
     {
         if (Provider == Sqlite) return;
@@ -95,7 +97,8 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         return Convert.ToInt64(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Without a pool, it reaches the server that a restarted writer would read.</summary>
+    /// <summary>Creates an unpooled connection, so that it reaches the same server as a restarted writer
+    /// would.</summary>
     private DbConnection CreateConnection()
     {
         var text = Connection.Reveal();
@@ -122,7 +125,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
             {
                 var (name, value) = pair.Split('=', 2) is [var key, var given]
                     ? (key, Uri.UnescapeDataString(given)) : throw new FormatException();
-                // The two that libpq spells in its own way.
+                // libpq spells these two parameters differently from Npgsql.
                 server[name == "sslrootcert" ? "Root Certificate" : name] =
                     name == "sslmode" ? value.Replace("-", "", StringComparison.Ordinal) : value;
             }
@@ -131,7 +134,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         }
         catch (Exception malformed) when (malformed is ArgumentException or FormatException or KeyNotFoundException)
         {
-            // Not its message, which may repeat the password.
+            // Omit the original message, which may quote the password.
             throw new EnrolmentException(
                 "--cluster.database is invalid: use the form postgres://user:password@host:5432/weir?sslmode=require");
         }

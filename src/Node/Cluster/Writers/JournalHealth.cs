@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>How a writer's database is, over all lives of its persistent actor. Any thread.</summary>
+/// <summary>Tracks the health of a writer's database, across restarts of its persistent actor. Thread-safe.</summary>
 /// <param name="location">The path or the server, for the remedy.</param>
 internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvider time)
 {
@@ -20,13 +20,13 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
     private readonly Metric _failures = events.Metrics.Counter(
         "weir_fleet_database_failures_total", "Failures to read or store the decisions of the cluster.").With();
 
-    /// <summary>Ends when the first recovery has, however it did.</summary>
+    /// <summary>Completes when the first recovery has succeeded or failed.</summary>
     public Task Tried => _tried.Task;
 
     /// <summary>Whether the whole journal has been read since the writer started.</summary>
     public bool HasRecovered => _hasRecovered;
 
-    /// <summary>Null while it works.</summary>
+    /// <summary>The database's current fault; null while it works.</summary>
     public Fault? Trouble
     {
         get
@@ -35,10 +35,11 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
         }
     }
 
-    /// <summary>The whole journal has been read.</summary>
+    /// <summary>Raised when the whole journal has been read.</summary>
     public event Action? Recovered;
 
-    /// <summary>An attempt that follows a timeout does not count as progress.</summary>
+    /// <summary>Starts the stall timer unless it is running: a new attempt after a timeout does not count as
+    /// progress.</summary>
     public void NoteRecoveryStarted()
     {
         lock (_gate) _stall ??= time.CreateTimer(_ => NoteStall(), null, StallMax, Timeout.InfiniteTimeSpan);
@@ -49,7 +50,8 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
         lock (_gate) _stall?.Change(StallMax, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The database has refused a recovery, or has been too slow for one attempt.</summary>
+    /// <summary>Reports a failed recovery. A timeout of a single attempt is ignored, and left to the stall
+    /// timer.</summary>
     public void NoteRecoveryFailure(Exception failure)
     {
         if (JournalDatabase.IsTimeout(failure)) return;
@@ -57,7 +59,8 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
         NoteFailure(failure);
     }
 
-    /// <param name="isComplete">Nothing waits to be stored. A full disk can still be read.</param>
+    /// <param name="isComplete">Whether no decision waits to be stored. Only then is the fault cleared, because reading
+    /// also works on a full disk.</param>
     public void NoteRecovered(bool isComplete)
     {
         EndStallWatch();

@@ -81,8 +81,9 @@ internal sealed class KeyRotation(
         return await ConcludeAsync(behind);
     }
 
-    /// <summary>An introduction makes the other writer fetch the key.</summary>
-    /// <returns>The writers that do not have it in time.</returns>
+    /// <summary>Introduces this writer to the others until they have the key. An introduction makes the other writer
+    /// fetch it.</summary>
+    /// <returns>The writers that did not get the key in time.</returns>
     private async Task<List<RotationNode>> SpreadAsync(List<KnownWriter> to, CancellationToken cancel)
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(AskAgainAfter, time, cancel))

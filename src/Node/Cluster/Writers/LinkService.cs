@@ -6,12 +6,13 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Takes the links of hosts and of other writers.</summary>
+/// <summary>The gRPC service that accepts links from hosts and other writers.</summary>
 internal sealed class LinkService(
     WriterDoor door, MessageRouter router, OpenLinks open, WriterCluster cluster, HostInventory inventory,
     RefusalEvents refusals, TimeProvider time) : Links.LinksBase
 {
-    /// <summary>Then a node calls again, which is when its certificate is renewed.</summary>
+    /// <summary>A link is closed after this time. The node then reconnects, which is when its certificate is
+    /// renewed.</summary>
     private static readonly TimeSpan LinkLife = TimeSpan.FromDays(7);
 
     /// <summary>How long the link of a host that has just stopped may take to end.</summary>
@@ -47,7 +48,7 @@ internal sealed class LinkService(
         }
         catch (Exception broken) when (broken is CallException or OperationCanceledException)
         {
-            // The node calls again.
+            // The node reconnects by itself.
         }
     }
 
@@ -81,7 +82,8 @@ internal sealed class LinkService(
         return new Refusal();
     }
 
-    /// <summary>The calling host is not running, so a link that stays open is that of another copy.</summary>
+    /// <summary>Whether the node's link stays open. The calling host is not running, so such a link belongs to a copy
+    /// of it.</summary>
     private async Task<bool> IsLinkedAsync(string node, CancellationToken cancel)
     {
         var ended = open.WhenEnded(node);

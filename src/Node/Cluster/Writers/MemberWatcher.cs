@@ -6,12 +6,13 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>A writer that is a member of the cluster.</summary>
-/// <param name="Address">Where hosts reach it.</param>
+/// <param name="Address">The address at which hosts reach the writer.</param>
 internal sealed record WriterMember(string Id, string Address);
 
-/// <summary>Tells who the members of the cluster are, whenever that changes.</summary>
-/// <param name="changed">Gets the members, the oldest first; none while this writer is not one.</param>
-/// <param name="lost">Gets the id of a member that the cluster has given up.</param>
+/// <summary>Reports the members of the Akka cluster whenever they change.</summary>
+/// <param name="changed">Called with the members, oldest first. The list is empty while this writer is not a
+/// member.</param>
+/// <param name="lost">Called with the id of a member that the cluster has downed.</param>
 internal sealed class MemberWatcher(
     Action<IReadOnlyList<WriterMember>> changed, Action<string> lost, IProcessLog log) : UntypedActor
 {

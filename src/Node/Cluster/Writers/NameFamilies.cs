@@ -9,7 +9,8 @@ internal static class NameFamilies
 {
     private static readonly TimeSpan ResolveWithin = TimeSpan.FromSeconds(3);
 
-    /// <param name="addresses">Of writers, as <c>host:port</c>. Those with an IP address need no resolution.</param>
+    /// <param name="addresses">Writer addresses as <c>host:port</c>. IP addresses are skipped, because they need no
+    /// resolution.</param>
     /// <returns>As <see cref="FindRequired"/>.</returns>
     public static async Task<AddressFamily?> FindRequiredAsync(
         IEnumerable<string> addresses, TimeProvider time, CancellationToken cancel)
@@ -20,7 +21,7 @@ internal static class NameFamilies
     }
 
     /// <param name="resolved">The addresses of each name; none if it cannot be resolved.</param>
-    /// <returns>The only family that all resolved names have; null if they share both, or none.</returns>
+    /// <returns>The only family that all resolved names have; null if they share both families or neither.</returns>
     public static AddressFamily? FindRequired(IReadOnlyList<IPAddress[]> resolved)
     {
         AddressFamily[] families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];

@@ -3,11 +3,11 @@ using Akka.Streams.Stage;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Joins offers into batches by bytes and time. The first after a quiet time goes at once, and so does a
-/// batch that is half full; others wait for the gap, or for as long as downstream has no demand.</summary>
+/// <summary>Groups offers into batches by size and time. The first offer after an idle period is emitted at once, and
+/// so is a half-full batch. Other batches wait for the gap. Nothing is emitted without downstream demand.</summary>
 /// <remarks>It stops pulling when it holds a full batch. Akka's <c>GroupedWeightedWithin</c> would delay the first
 /// offer, and its timer would wake an idle writer.</remarks>
-/// <param name="gap">Shortest time between a batch and a small one after it.</param>
+/// <param name="gap">The minimum time between a batch and a small batch that follows it.</param>
 internal sealed class OfferBatches<T>(Func<T, int> bytesOf, int bytesMax, int countMax, TimeSpan gap)
     : GraphStage<FlowShape<T, List<T>>>
 {

@@ -7,7 +7,7 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Takes the offers of hosts.</summary>
+/// <summary>The gRPC service that receives the offers of hosts.</summary>
 /// <remarks>It binds the method of <c>offers.proto</c> itself, to read with <see cref="HostMessageReader"/>.</remarks>
 internal sealed class OfferService(WriterDoor door, Intake intake, Task ready) : IServiceMethodProvider<OfferService>
 {

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The links that a writer has, so that it can end those of one node. Any thread.</summary>
+/// <summary>Tracks a writer's open links, so that it can end those of one node. Thread-safe.</summary>
 internal sealed class OpenLinks
 {
     private readonly ConcurrentDictionary<CancellationTokenSource, (string Node, Task Ended)> _open = new();
@@ -30,7 +30,7 @@ internal sealed class OpenLinks
     public Task WhenEnded(string node) =>
         Task.WhenAll(_open.Values.Where(link => link.Node == node).Select(link => link.Ended));
 
-    /// <param name="node">Its id; null: all.</param>
+    /// <param name="node">The id of the node whose links are ended; null to end all links.</param>
     public void End(string? node)
     {
         foreach (var (end, link) in _open)

@@ -11,7 +11,7 @@ internal sealed class PeerLinks(
     string self, IWriterCalls calls, MessageRouter router, OpenLinks open, Func<string, bool> isMember,
     Func<string, bool> isLinked, TimeProvider time)
 {
-    /// <summary>A writer that is no member is given up after so many attempts in a row.</summary>
+    /// <summary>A writer that is not a cluster member is dropped after this many consecutive attempts.</summary>
     private const int AttemptsMax = 5;
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2));
@@ -59,7 +59,8 @@ internal sealed class PeerLinks(
         var hello = new Hello { Protocol = OfferLimits.Protocol };
         for (var attempts = 1; attempts <= AttemptsMax || isMember(id); attempts++)
         {
-            // The other writer has a head start, but a firewall may let only this one connect.
+            // The writer with the lower id gets a head start. Both try, because a firewall may allow only one
+            // direction.
             while (isLinked(id)) await Task.Delay(Pause.Max, time, cancel);
             if (string.CompareOrdinal(self, id) > 0) await Task.Delay(Pause.Max, time, cancel);
             if (isLinked(id)) continue;

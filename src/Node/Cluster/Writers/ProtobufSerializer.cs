@@ -6,14 +6,14 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Writes what Weir's actors send between writers, and what they store: messages of <c>writers.proto</c>, each
-/// under a fixed word. No name of a type is read from the wire.</summary>
+/// <summary>Serializes the messages that Weir's actors send between writers or persist. They are messages of
+/// <c>writers.proto</c>, each with a fixed manifest, so no type name is read from the wire.</summary>
 internal sealed class ProtobufSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Stored with each event: it never changes.</summary>
+    /// <summary>The serializer's id. It is stored with each event, so it must never change.</summary>
     public override int Identifier => 0x77656972; // "weir"
 
-    /// <summary>The types that are bound to it.</summary>
+    /// <summary>The types that this serializer handles.</summary>
     public static IEnumerable<Type> Types =>
     [
         typeof(LocateSlot), typeof(SlotLocated), typeof(ClusterDecision), typeof(DecisionSet), typeof(ClusterDecisions),

@@ -5,17 +5,17 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>A reader changes nothing. A reader with tenants reaches only the routes that are listed here, so a new
-/// route is closed to it by default.</summary>
+/// <summary>Enforces the rights of a reader token, which is read-only. A reader that is limited to tenants can use only
+/// the routes listed here, so a new route is denied by default.</summary>
 internal static class ReaderRights
 {
     private const string TenantParameter = "tenant";
 
-    /// <summary>These filter by the request's <see cref="TenantScope"/>.</summary>
+    /// <summary>Routes that filter by the request's <see cref="TenantScope"/>.</summary>
     private const string TailPath = "/api/v1/tail", AlertsPath = "/api/v1/alerts", SeriesPath = "/api/v1/series",
         ServicesPath = "/api/v1/services/status";
 
-    /// <summary>These read only the one tenant that their parameter names.</summary>
+    /// <summary>Routes that read only the tenant that their <c>tenant</c> parameter names.</summary>
     private static readonly string[] SearchPaths =
     [
         "/api/v1/logs", "/api/v1/logs/counts", "/api/v1/logs/context", "/api/v1/logs/patterns",
@@ -23,7 +23,7 @@ internal static class ReaderRights
     ];
 
     /// <summary>Restricts the request to the reader's tenants.</summary>
-    /// <param name="path">As on the admin endpoint.</param>
+    /// <param name="path">The path as on the admin endpoint, without the proxy's prefix.</param>
     /// <returns>Why the request is forbidden; null when it may proceed.</returns>
     public static string? Confine(HttpRequest request, PathString path, TokenRecord reader)
     {

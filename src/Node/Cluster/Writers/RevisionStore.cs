@@ -5,10 +5,11 @@ using Weir.Routing.Fleet;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The revisions on a writer's disk, one file each. Any thread.</summary>
+/// <summary>The revisions on a writer's disk, one file each. Thread-safe.</summary>
 internal sealed class RevisionStore(string folder, TimeProvider time)
 {
-    /// <summary>The files of a revision arrive before the decision that refers to them.</summary>
+    /// <summary>How long an unused revision is kept, because its files arrive before the decision that refers to
+    /// them.</summary>
     private static readonly TimeSpan UnusedFor = TimeSpan.FromHours(1);
 
     /// <returns>Null if the revision is missing, unreadable, or does not match its hash.</returns>

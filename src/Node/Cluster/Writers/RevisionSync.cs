@@ -7,12 +7,13 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Copies revisions between writers, so that each has all those of the history.</summary>
+/// <summary>Copies revisions between writers, so that each writer has all revisions in the history.</summary>
 internal sealed class RevisionSync(
     RevisionStore store, RolloutLog log, JournalHealth journal, KnownWriters writers, WriterCalls calls,
     TimeProvider time)
 {
-    /// <summary>After so many attempts, a writer becomes ready without the files: they may be lost.</summary>
+    /// <summary>After this many attempts, a writer becomes ready without the missing revisions, which may be
+    /// lost.</summary>
     private const int StartAttemptsMax = 4;
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
@@ -76,7 +77,8 @@ internal sealed class RevisionSync(
 
     public Revisions.RevisionsClient CreateClient(string address) => new(calls.ChannelTo(address).Grpc);
 
-    /// <summary>Removes the revisions that it has stored from <paramref name="missing"/>.</summary>
+    /// <summary>Fetches revisions from one writer, and removes those that it has stored from
+    /// <paramref name="missing"/>.</summary>
     private async Task FetchAsync(string address, List<string> missing, CancellationToken cancel)
     {
         foreach (var id in missing.ToList())

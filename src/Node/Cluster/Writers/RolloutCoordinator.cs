@@ -11,7 +11,8 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Starts rollouts, advances their waves and sends hosts their files, while this writer has the
 /// <see cref="RolloutSingleton"/>. At rest, it sleeps until a managed host or a decision changes.</summary>
-/// <remarks>It waits for the whole journal: in a part of it, a finished rollout can still be running.</remarks>
+/// <remarks>It waits until the whole journal is read, because a partial journal can show a finished rollout as
+/// running.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A call may come until the listener closes; nothing is held.")]
 internal sealed class RolloutCoordinator(
     RolloutLog history, DecisionSync sync, JournalHealth journal, RevisionStore store, RevisionSync revisions,
@@ -42,7 +43,8 @@ internal sealed class RolloutCoordinator(
         Wake();
     }
 
-    /// <summary>The singleton of an earlier actor system may stop after its successor has started.</summary>
+    /// <summary>Has no effect unless this is the current singleton: that of an earlier actor system may stop after its
+    /// successor has started.</summary>
     public void Deactivate(object singleton) => Interlocked.CompareExchange(ref _singleton, null, singleton);
 
     public void Wake() => _changed.Set();

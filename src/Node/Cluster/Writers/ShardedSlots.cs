@@ -13,7 +13,8 @@ namespace Weir.Node.Cluster.Writers;
 /// <param name="own">The node's own actor system, for stand-ins.</param>
 internal sealed class ShardedSlots(ActorSystem own, Func<WriterActorParts> parts) : ISlotPlacement
 {
-    /// <summary>Shards that move at a time when a writer comes. A move costs their lanes one offer.</summary>
+    /// <summary>The maximum number of shards that move at once when a writer joins. A move costs each of their lanes
+    /// one offer.</summary>
     private const int MovesMax = 16;
 
     private volatile IActorRef? _region;
@@ -31,7 +32,8 @@ internal sealed class ShardedSlots(ActorSystem own, Func<WriterActorParts> parts
             new WriterActor.HandOver());
     }
 
-    /// <param name="region">Null while this writer is a member of no cluster: nobody has to wait for an answer.</param>
+    /// <param name="region">Null while this writer is not a member of a cluster, so that lookups return at
+    /// once.</param>
     public void Use(IActorRef? region) => _region = region;
 
     public async ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel)

@@ -3,10 +3,10 @@ using Akka.Actor;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Keeps an actor system running after a failed TLS handshake. Akka takes every failed outbound handshake for
-/// a wrong certificate and starts its coordinated shutdown, with no setting against that. But a port forwarder in
-/// front of a crashed writer also fails it. So that shutdown waits in its first phase until the writer leaves.
-/// </summary>
+/// <summary>Keeps an actor system running after a failed TLS handshake. Akka treats every failed outbound handshake as
+/// a wrong certificate and starts its coordinated shutdown, which no setting prevents. But the handshake also fails
+/// with a port forwarder in front of a crashed writer. So this gate holds that shutdown in its first phase until the
+/// writer leaves.</summary>
 internal sealed class ShutdownGate
 {
     /// <summary>Akka continues with the next phase after this timeout.</summary>

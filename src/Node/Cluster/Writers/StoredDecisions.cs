@@ -13,7 +13,7 @@ internal sealed class StoredDecisions
 
     public bool IsNews(ClusterDecision decision) => Decisions.Wins(decision, Find(Decisions.SubjectOf(decision)));
 
-    /// <returns>False if the journal has this decision already, or one that wins over it.</returns>
+    /// <returns>False if the journal already has this decision, or one that supersedes it.</returns>
     public bool TryAdd(ClusterDecision decision)
     {
         if (!IsNews(decision)) return false;
@@ -21,13 +21,13 @@ internal sealed class StoredDecisions
         return true;
     }
 
-    /// <summary>Puts the result of a replay in force. Other writers never see the steps that led to it.</summary>
+    /// <summary>Applies the final result of a replay, so that other writers never see the intermediate steps.</summary>
     public void MergeInto(Decisions decisions)
     {
         foreach (var decision in CreateSnapshot().Decisions) decisions.Merge(decision);
     }
 
-    /// <summary>Also drops the records that a stored expiry covers.</summary>
+    /// <summary>Returns the stored decisions, after dropping the records that a stored expiry covers.</summary>
     public ClusterDecisions CreateSnapshot()
     {
         foreach (var (subject, decision) in _bySubject)

@@ -12,7 +12,8 @@ internal sealed class TokenAccess(
     WriterKeys keys, TokenRegistry tokens, WriterDoor door, HistoryRoutes history, Task ready,
     RefusalEvents refusals, TimeProvider time)
 {
-    /// <summary>Of one request with a named token. A timer cannot wait for more than 49 days.</summary>
+    /// <summary>The longest that one request with a named token may last. A timer cannot wait for more than 49
+    /// days.</summary>
     private static readonly TimeSpan RequestLifeMax = TimeSpan.FromDays(45);
 
     private static readonly Refusal WrongToken = Refusals.Of("operator_token",
@@ -22,7 +23,7 @@ internal sealed class TokenAccess(
     private readonly OpenLinks _reading = new();
 
     /// <summary>Ends the open tails and searches of a token.</summary>
-    /// <param name="token">Null: of all tokens.</param>
+    /// <param name="token">Null to end the requests of all tokens.</param>
     public void EndRequests(TokenRecord? token) => _reading.End(token?.Id);
 
     /// <summary>Guards the routes of the fleet, to which members forward requests.</summary>
@@ -78,7 +79,7 @@ internal sealed class TokenAccess(
         await _reading.RunAsync(token.Id, async ended =>
         {
             await using var abort = ended.Register(context.Abort);
-            // It may have been revoked or rotated out before this request was registered.
+            // The token may have been revoked or rotated out before this request was registered.
             var refusal = IsRotatedOut(context.Request) ? Refusals.RotatedToken : tokens.Check(token.Id);
             await (refusal is null ? next(context) : ForbidAsync(context, refusal.Text));
         }, expired.Token);

@@ -8,15 +8,16 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>What all writer actors of a node have.</summary>
+/// <summary>The dependencies that all writer actors of a node share.</summary>
 /// <param name="Address">Where hosts reach this writer.</param>
-/// <param name="Streams">Of the node's own actor system: pushes under way outlive that of the cluster.</param>
+/// <param name="Streams">The materializer of the node's own actor system, because pushes in flight outlive the
+/// cluster's actor system.</param>
 internal sealed record WriterActorParts(Intake Intake, string Address, IMaterializer Streams);
 
 /// <summary>The writer of one slot, as an entity of the sharded cluster or as a stand-in. It runs the stream from the
-/// offers of hosts to the endpoint, and ends when no push of it is under way.</summary>
-/// <param name="open">Gives the slot; null when this writer cannot serve it.</param>
-/// <param name="life">How long it stands in; null for an entity, which ends when it is idle.</param>
+/// offers of hosts to the endpoint, and stops only when none of its pushes is in flight.</summary>
+/// <param name="open">Opens the slot. Returns null if this writer cannot serve it.</param>
+/// <param name="life">The lifetime of a stand-in. Null for a sharded entity, which stops when it is idle.</param>
 internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, TimeSpan? life) : UntypedActor, IWithTimers
 {
     private Slot? _slot;
@@ -80,7 +81,8 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
         else Timers.StartSingleTimer(nameof(LookWhetherIdle), new LookWhetherIdle(), left);
     }
 
-    /// <summary>After a fault the offers go back to their hosts, whose next ones start another actor.</summary>
+    /// <summary>Runs the slot's stream. After a fault, the offers go back to their hosts, whose next offers start a new
+    /// actor.</summary>
     private async Task RunAsync(Slot slot)
     {
         try

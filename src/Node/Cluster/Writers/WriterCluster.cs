@@ -13,9 +13,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Keeps a writer in the cluster of writers: asks the other writers, and carries out the steps of
-/// <see cref="ClusterJoin"/>. A new key or another address family also takes a new actor system.</summary>
-/// <param name="remembered">Addresses at which writers have been.</param>
+/// <summary>Keeps a writer in the cluster of writers: it queries the other writers, and executes the steps of
+/// <see cref="ClusterJoin"/>. A new key or another address family also requires a new actor system.</summary>
+/// <param name="remembered">Lists the writer addresses that are known, including former ones.</param>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class WriterCluster(
     ClusterSettings settings, ShardedSlots slots, Decisions decisions, JournalHealth journal, WriterCalls calls,
@@ -37,13 +37,13 @@ internal sealed class WriterCluster(
     /// <summary>A new actor system is about to join the cluster.</summary>
     public event Action<ActorSystem>? Starting;
 
-    /// <summary>The members are others now.</summary>
+    /// <summary>Raised when the list of members changes.</summary>
     public event Action<IReadOnlyList<WriterMember>>? MembersChanged;
 
-    /// <summary>A writer has been heard of, a member or not.</summary>
+    /// <summary>Raised when a writer introduces itself or answers, whether or not it is a member.</summary>
     public event Action<WriterMember>? Met;
 
-    /// <summary>The cluster has given up a member: its id.</summary>
+    /// <summary>Raised with the id of a member that the cluster has downed.</summary>
     public event Action<string>? Lost;
 
     public IReadOnlyList<WriterMember> Members => _members;
@@ -76,7 +76,8 @@ internal sealed class WriterCluster(
         if (self.Members.Count > 0 && ClusterChoice.Outranks(other, self)) _changed.Set();
     }
 
-    /// <summary>Of the two writers, the one with the older cluster key then fetches the newer one.</summary>
+    /// <summary>Exchanges introductions with another writer. The one with the older cluster key then fetches the newer
+    /// key.</summary>
     /// <returns>Null when the other writer does not answer, or refuses this one.</returns>
     public async Task<Introduction?> IntroduceAsync(string address, CancellationToken cancel)
     {
@@ -98,7 +99,7 @@ internal sealed class WriterCluster(
         }
     }
 
-    /// <returns>False when the decisions that are in force are not stored within some seconds.</returns>
+    /// <returns>False if the current decisions are not stored within a few seconds.</returns>
     public async Task<bool> FlushAsync()
     {
         try
@@ -115,7 +116,7 @@ internal sealed class WriterCluster(
     public async Task<bool> TryReadDecisionsAsync(CancellationToken cancel) =>
         _members.Count > 1 && await DecisionGossip.TryReadAllAsync(_system!, decisions, cancel);
 
-    /// <summary>Leaves the cluster when it is cancelled.</summary>
+    /// <summary>Runs the writer's cluster membership, and leaves the cluster when it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         // The names of the other writers probably resolve like this writer's own name.
@@ -151,7 +152,7 @@ internal sealed class WriterCluster(
         var region = slots.Start(system);
         Action<IReadOnlyList<WriterMember>> changed = members =>
         {
-            // An actor system that was slow to end must not speak for its successor.
+            // Ignore late events from an actor system that has been replaced.
             if (_system == system) NoteMembers(members, region);
         };
         Action<string> lost = id => Lost?.Invoke(id);
@@ -160,7 +161,7 @@ internal sealed class WriterCluster(
         _actorAddress = Akka.Cluster.Cluster.Get(system).SelfAddress.ToString();
     }
 
-    /// <summary>Returns when the writer has to begin again.</summary>
+    /// <summary>Follows the cluster, and returns when the writer needs a new actor system.</summary>
     private async Task FollowAsync(ActorSystem system, CancellationToken superseded, CancellationToken cancel)
     {
         var cluster = Akka.Cluster.Cluster.Get(system);
@@ -197,7 +198,8 @@ internal sealed class WriterCluster(
         }
     }
 
-    /// <summary>Akka watches the members, so they are asked only until their membership has lasted.</summary>
+    /// <summary>Lists the known writers that are not members, and the members that have not settled yet. Akka watches
+    /// the rest.</summary>
     private List<string> ListAddressesToAsk() =>
     [
         .. remembered().Except(_members.Select(member => member.Address)).Union(_watch.ListUnsettled())
@@ -244,7 +246,7 @@ internal sealed class WriterCluster(
     {
         _actorAddress = "";
         slots.Use(null);
-        // A writer alone has nobody to hand over to.
+        // A single writer has no one to hand over to.
         if (_members.Count > 1)
             await gate.LeaveAsync().WaitAsync(LeaveWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         else if (journal.Tried.IsCompleted && journal.Trouble is null && !system.WhenTerminated.IsCompleted)

@@ -8,8 +8,8 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Says who calls a writer, by the certificate of the connection. TLS lets anybody in, so that a node which is
-/// refused is told why.</summary>
+/// <summary>Authenticates the callers of a writer by their client certificate. The TLS handshake accepts everyone, so
+/// that a rejected node can be told the reason.</summary>
 /// <param name="ready">Completes when the writer has the cluster's decisions.</param>
 internal sealed class WriterDoor(
     WriterKeys keys, Decisions decisions, RejectedHosts rejected, Task ready, RefusalEvents refusals, TimeProvider time)
@@ -24,7 +24,7 @@ internal sealed class WriterDoor(
     /// <inheritdoc cref="WriterKeys.Superseded"/>
     public CancellationToken Superseded => keys.Superseded;
 
-    /// <returns>Who calls, or why it is refused. A refusal is counted.</returns>
+    /// <returns>The caller, or the reason for rejecting it. A rejection is counted.</returns>
     public (Caller? Caller, Refusal? Refusal) Admit(HttpContext context)
     {
         var known = Read(context);
@@ -39,7 +39,8 @@ internal sealed class WriterDoor(
         return (known.Caller, null);
     }
 
-    /// <returns>A new certificate for a host whose own is getting old, or is of the old key; else null.</returns>
+    /// <returns>A new certificate for a host whose certificate is due for renewal or was issued with the old key;
+    /// otherwise null.</returns>
     public LinkMessage? Renew(HttpContext context)
     {
         var (known, now) = (Read(context), time.GetUtcNow());
@@ -50,7 +51,8 @@ internal sealed class WriterDoor(
         return new LinkMessage { Certificate = known.Authority.Issue(key, host.Clone(), now) };
     }
 
-    /// <summary>Holds every call until the writer knows who is revoked. Writers pass: they bring that news.</summary>
+    /// <summary>Delays every call until the writer knows which hosts are revoked. Calls from writers pass, because they
+    /// supply that information.</summary>
     public async Task HoldUntilReadyAsync(HttpContext context, RequestDelegate next)
     {
         if (!ready.IsCompleted && Read(context).Caller is not { IsWriter: true })
@@ -76,7 +78,7 @@ internal sealed class WriterDoor(
     private Refusal? FindRefusal(Known known)
     {
         if (known.Caller is not { } caller) return Unknown;
-        // A writer can issue its own certificate, so its dates would prove nothing.
+        // A writer can issue its own certificate, so the expiry date would prove nothing.
         if (caller.IsWriter) return known.Issuer == Issuer.Current ? null : Refusals.RotatedKey;
         var record = decisions.Find($"host/{caller.Id}");
         if (record?.Revoked is not null) return Refusals.Revoked;
@@ -87,7 +89,8 @@ internal sealed class WriterDoor(
             "if the writer's clock is correct, run `weir cluster join` with a new token on the host");
     }
 
-    /// <summary>Lists a host of which this writer has no record, as after a restore from an earlier backup.</summary>
+    /// <summary>Adds a host to the inventory if this writer has no record of it, as after a restore from an earlier
+    /// backup.</summary>
     private void Record(Caller host, DateTimeOffset issuedAt)
     {
         if (decisions.Find($"host/{host.Id}") is not null) return;
@@ -98,7 +101,8 @@ internal sealed class WriterDoor(
         });
     }
 
-    /// <summary>The signature is checked once for a connection and cluster key.</summary>
+    /// <summary>Returns the verified caller. The signature is checked only once per connection and cluster
+    /// key.</summary>
     private Known Read(HttpContext context)
     {
         var items = context.Features.Get<IConnectionItemsFeature>()!.Items;

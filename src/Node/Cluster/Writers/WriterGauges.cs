@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>What a writer shows of itself in its metrics, for as long as the node runs.</summary>
+/// <summary>Registers a writer's gauges, for the lifetime of the node.</summary>
 internal static class WriterGauges
 {
     private static readonly HostStatus[] Counted =

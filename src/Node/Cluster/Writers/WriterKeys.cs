@@ -9,8 +9,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The cluster key and the certificate that a writer uses now. A writer fetches a newer key from another
-/// writer; it never takes one from a decision, which a thief of the old key could forge. Any thread.</summary>
+/// <summary>The cluster key and the certificate that a writer currently uses. A newer key is fetched from another
+/// writer, and never read from a decision, which a thief of the old key could forge. Thread-safe.</summary>
 internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessLog log, TimeProvider time)
 {
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
@@ -22,15 +22,15 @@ internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessL
     private Task<bool> _adopting = Task.FromResult(false);
     private volatile State _state = new(new Authority(member.Stored.Key), member.CreateCallerContext(), new());
 
-    /// <summary>The key is at a later stage, or this writer is left out.</summary>
+    /// <summary>Raised when the key reaches a later rotation stage, or this writer is excluded by a rotation.</summary>
     public event Action? Changed;
 
     public Authority Authority => _state.Authority;
 
     public SslStreamCertificateContext Certificate => _state.Certificate;
 
-    /// <summary>Is cancelled at the next change. A call reads it before it admits the caller, and ends with it.
-    /// </summary>
+    /// <summary>Cancelled at the next key change. A call reads this token before it admits the caller, and ends when it
+    /// is cancelled.</summary>
     public CancellationToken Superseded => _state.Superseded.Token;
 
     public bool IsLeftOut => _state.LeftOutAt is not null;
@@ -41,8 +41,8 @@ internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessL
             ? FleetFaults.RotationUnfinished.Create() with { Since = began }
             : null;
 
-    /// <summary>Stores a key and puts it in force.</summary>
-    /// <returns>False, nothing changed, when the current key is at the same or a later stage.</returns>
+    /// <summary>Stores a key and starts using it.</summary>
+    /// <returns>False if the current key is at the same or a later stage. Nothing is changed then.</returns>
     /// <exception cref="IOException">It cannot be stored; nothing has changed.</exception>
     public Task<bool> TryAdoptAsync(Authority next)
     {
@@ -93,7 +93,8 @@ internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessL
         return true;
     }
 
-    /// <param name="refused">The state when the call began. A refusal of an earlier certificate says nothing.</param>
+    /// <param name="refused">The state when the call began. The rejection is ignored if the certificate has been
+    /// replaced since.</param>
     private void NoteLeftOut(State refused)
     {
         var leftOut = refused with { LeftOutAt = time.GetUtcNow(), Superseded = new() };

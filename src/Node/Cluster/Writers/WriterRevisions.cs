@@ -43,7 +43,8 @@ internal sealed class WriterRevisions
         journal.Recovered += _coordinator.Wake;
     }
 
-    /// <summary>An operator may remove the other writers as soon as this one is ready.</summary>
+    /// <summary>Why the writer is not ready, or "". It needs the revisions first, because an operator may remove the
+    /// other writers as soon as it is ready.</summary>
     public string Unready => _sync.IsReady ? "" : "the writer is fetching the configuration revisions";
 
     public Revision? FindCurrent() => _store.Find(RolloutLog.GetStable(_log.Latest).Revision);

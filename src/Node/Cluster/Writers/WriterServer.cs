@@ -13,23 +13,23 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The port of a writer that hosts and other writers call: gRPC over TLS.</summary>
 internal sealed class WriterServer : IAsyncDisposable
 {
-    /// <summary>One for each host, and more for those with over 1,000 lanes that have work.</summary>
+    /// <summary>A host needs one connection, or more if it has over 1,000 active lanes.</summary>
     private const int ConnectionsMax = 200_000;
 
     private const int CallsPerConnectionMax = 1000;
 
-    /// <summary>What a caller can send of a call before the writer reads it. It bounds the speed of one offer: 10 MB a
-    /// second at 50 ms there and back.</summary>
+    /// <summary>How much of a call a caller can send before the writer reads it. This limits one offer to 10 MB per
+    /// second at a round trip of 50 ms.</summary>
     private const int CallWindowBytes = 512 * 1024;
 
-    // A host that has vanished is shown as gone after these two, and six seconds more.
+    // A host that has vanished is shown as gone after these two intervals plus six seconds.
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(10);
 
     private readonly WebApplication _application;
     private readonly IPEndPoint _address;
 
-    /// <param name="operators">Reached with an operator or reader token.</param>
+    /// <param name="operators">The API routes that are served to operator and reader tokens.</param>
     public WriterServer(
         IPEndPoint address, WriterKeys keys, WriterDoor door, OfferService offers, LinkService links,
         EnrolmentService enrolments, PeerService peers, TokenAccess access, IEnumerable<IAdminRoutes> operators,
@@ -39,10 +39,10 @@ internal sealed class WriterServer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, keys));
         builder.WebHost.UseKestrelHttpsConfiguration();
-        // A connection's own work never blocks, and each change of thread wakes one.
+        // Connection processing never blocks, so run it inline: each thread switch would wake a thread.
         builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
         ReceiveBuffers.AddTo(builder.Services);
-        // Otherwise it would end by itself at a signal, while hosts wait for their outcomes.
+        // The default lifetime would stop the server on a signal, while hosts still wait for their outcomes.
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddSingleton(peers);
         builder.Services.AddSingleton(revisions).AddRoutingCore();
@@ -65,7 +65,7 @@ internal sealed class WriterServer : IAsyncDisposable
         foreach (var routes in operators) routes.Map(group);
     }
 
-    /// <exception cref="IOException">The address is taken, or not of this host.</exception>
+    /// <exception cref="IOException">The address is in use, or does not belong to this host.</exception>
     public async Task StartAsync(CancellationToken cancel)
     {
         try
@@ -93,7 +93,7 @@ internal sealed class WriterServer : IAsyncDisposable
         kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
         kestrel.Limits.Http2.MaxStreamsPerConnection = CallsPerConnectionMax;
         kestrel.Limits.Http2.InitialStreamWindowSize = CallWindowBytes;
-        // Room for heartbeats beside the offers that are on their way.
+        // Leave room for heartbeats beside the offers that are being uploaded.
         kestrel.Limits.Http2.InitialConnectionWindowSize = (OfferLimits.UploadsMax + 1) * CallWindowBytes;
         (kestrel.Limits.Http2.KeepAlivePingDelay, kestrel.Limits.Http2.KeepAlivePingTimeout) = (PingAfter, PongWithin);
         kestrel.Listen(address, listen =>
@@ -103,7 +103,7 @@ internal sealed class WriterServer : IAsyncDisposable
             {
                 ServerCertificate = keys.Certificate.TargetCertificate,
                 ClientCertificateMode = ClientCertificateMode.AllowCertificate,
-                ClientCertificateValidation = (_, _, _) => true, // WriterDoor does it
+                ClientCertificateValidation = (_, _, _) => true, // WriterDoor validates it
                 OnAuthenticate = (_, handshake) =>
                 {
                     (handshake.CertificateChainPolicy, handshake.AllowTlsResume) = (NodeCertificates.NoChain, false);
