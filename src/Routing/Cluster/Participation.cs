@@ -9,10 +9,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster;
 
-/// <summary>What a node takes part with.</summary>
-/// <param name="Wire">Between nodes; null: this one is alone.</param>
-/// <param name="Describe">What it says of itself: see <see cref="Presence"/>.</param>
-/// <param name="Service">Does what other nodes ask.</param>
+/// <summary>The dependencies of <see cref="Participation"/>.</summary>
+/// <param name="Wire">The transport between nodes. Null on a standalone node.</param>
+/// <param name="Describe">Builds the node's state. See <see cref="Presence"/>.</param>
+/// <param name="Service">Answers the requests of other nodes.</param>
 public sealed record ParticipationParts(
     NodeSelf Self, INodeMessages? Wire, Func<NodeState> Describe, INodeService Service, LanePauses Pauses,
     LineTaps Taps)
@@ -21,8 +21,8 @@ public sealed record ParticipationParts(
     internal bool IsLinked { get; init; }
 }
 
-/// <summary>A node's part in the cluster: presence, requests and live tails over one way of messages. A single node
-/// takes part in a cluster of one.</summary>
+/// <summary>Runs a node's presence reports, requests and live tails over one message transport. A standalone node
+/// participates in a cluster of one.</summary>
 public sealed class Participation
 {
     private readonly ParticipationParts _parts;
@@ -52,7 +52,7 @@ public sealed class Participation
 
     public NodeSelf Self => _parts.Self;
 
-    /// <summary>Another node has this node's id.</summary>
+    /// <summary>Whether another node has this node's id.</summary>
     public bool HasTwin => _link.HasTwin;
 
     public Members Members
@@ -72,7 +72,7 @@ public sealed class Participation
 
     public LanePauses Pauses => _parts.Pauses;
 
-    /// <summary>Gets the messages of alerting; must not wait.</summary>
+    /// <summary>Receives the alerting messages. Must not block.</summary>
     internal Action<NodeMessage>? ReceiveAlerts { get; set; }
 
     internal Func<AlertingState>? DescribeAlerts { get; set; }
@@ -81,10 +81,10 @@ public sealed class Participation
     internal Func<CancellationToken, Task<PathResult[]>> TestReceivers { get; set; } =
         _ => Task.FromResult<PathResult[]>([]);
 
-    /// <returns>False when the message surely does not arrive.</returns>
+    /// <returns>False if the message will certainly not arrive.</returns>
     internal ValueTask<bool> SendAsync(string node, NodeMessage message) => _link.SendAsync(node, message, default);
 
-    /// <summary>Takes part until cancelled, and says goodbye.</summary>
+    /// <summary>Runs all loops until it is cancelled, and then sends a goodbye.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         Task[] work =
@@ -97,7 +97,7 @@ public sealed class Participation
         ];
         foreach (var task in work)
         {
-            // Not the suppression alone: that leaves the caller's scheduling context.
+            // SuppressThrowing alone would leave the caller's scheduling context.
             await task.ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
@@ -105,8 +105,8 @@ public sealed class Participation
         await Presence.LeaveAsync();
     }
 
-    /// <summary>An operator pauses or resumes a lane, wherever it is.</summary>
-    /// <returns>False when too many are paused.</returns>
+    /// <summary>Pauses or resumes a lane on all nodes, at an operator's request.</summary>
+    /// <returns>False if too many lanes are paused.</returns>
     public bool TryPause(string lane, bool isPaused)
     {
         if (!Pauses.TrySet(lane, isPaused)) return false;
@@ -172,18 +172,18 @@ public sealed class Participation
         }
     }
 
-    /// <summary>Where nodes are linked, operators ask through writers. A host hears of no writer but its own, which
-    /// passes on only what writers ask.</summary>
+    /// <summary>Whether a node may send requests to this one. In a linked fleet only writers may. A host trusts unknown
+    /// senders, because its writer forwards only the requests of writers.</summary>
     private bool MayAsk(string node) =>
         !_parts.IsLinked || node == Self.Id || (_members.Find(node)?.IsWriter ?? !Self.Roles.Contains(NodeSelf.Writer));
 
     private void TakeState(NodeMessage message, int bytes)
     {
-        // Who has just come knows nobody yet, and nothing of what is paused.
+        // Publish at once: a new node knows neither this node nor the paused lanes.
         if (_members.Take(message, bytes) && message.From != Self.Id) Presence.Changed();
         foreach (var pause in message.State.Pauses)
         {
-            // From a clock that is days ahead it could not be taken back.
+            // A pause dated days ahead could not be undone by a later change.
             var latest = _time.GetUtcNow().AddDays(1).ToUnixTimeMilliseconds();
             if (pause.Lane.Length > LanePauses.IdLength || pause.ChangedAtMs < 0 || pause.ChangedAtMs > latest)
             {

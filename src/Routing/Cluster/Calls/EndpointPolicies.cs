@@ -7,8 +7,9 @@ namespace Weir.Routing.Cluster.Calls;
 /// <summary>Translates the tenants and the backlog limit of an endpoint between writers and hosts.</summary>
 internal static class EndpointPolicies
 {
-    /// <summary>Hosts can look up their own tenants, and are not given the names of the others.</summary>
-    /// <param name="endpoint">Its opaque name.</param>
+    /// <summary>Hashes a tenant name, so that hosts can look up their own tenants without learning the names of the
+    /// others.</summary>
+    /// <param name="endpoint">The endpoint's opaque name.</param>
     public static ulong HashTenant(string endpoint, string tenant) =>
         Fnv1a.Add(Fnv1a.Add(Fnv1a.Start, endpoint), tenant);
 

@@ -2,24 +2,25 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>One side of a call between two nodes. One send and one receive may be under way at a time.</summary>
+/// <summary>One side of a call between two nodes. One send and one receive may be in progress at a time.</summary>
 internal interface ICall<in TSent, TReceived> : IDisposable
 {
-    /// <summary>Waits while the other side does not read. The message is the caller's again afterwards.</summary>
+    /// <summary>Sends a message, and waits while the other side is not reading. The caller may reuse the message
+    /// afterwards.</summary>
     /// <exception cref="CallException">The call has ended.</exception>
     ValueTask SendAsync(TSent message, CancellationToken cancel);
 
-    /// <returns>The bytes of a chunk are valid until the next receive.</returns>
+    /// <returns>The next message. The bytes of a chunk are valid until the next receive.</returns>
     /// <exception cref="CallException">The call has ended.</exception>
     ValueTask<TReceived> ReceiveAsync(CancellationToken cancel);
 
-    /// <summary>The other side has missed its turn, so the connection may be dead.</summary>
+    /// <summary>Reports that the other side has not responded in time, so the connection may be dead.</summary>
     void NoteTimeout()
     {
     }
 }
 
-/// <summary>Calls writers. A call that does not come about fails at its first use.</summary>
+/// <summary>Opens calls to writers. A call that cannot be established fails at its first use.</summary>
 internal interface IWriterCalls
 {
     Uplink Uplink { get; }
@@ -35,7 +36,7 @@ internal interface IWriterCalls
     Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync);
 }
 
-/// <summary>A call did not come about, broke, or was ended by the other side.</summary>
+/// <summary>A call could not be established, was interrupted, or was ended by the other side.</summary>
 internal sealed class CallException(string reason) : IOException(reason)
 {
     /// <summary>The HTTP status with which a proxy refused the connection; null for other failures.</summary>

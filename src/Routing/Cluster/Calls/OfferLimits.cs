@@ -4,19 +4,21 @@ namespace Weir.Routing.Cluster.Calls;
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal static class OfferLimits
 {
-    /// <summary>A writer serves nodes of this version and of older ones.</summary>
+    /// <summary>The protocol version. A writer serves nodes of this version and of older ones.</summary>
     public const uint Protocol = 1;
 
-    /// <summary>A push begins only so long after the writer sent a heartbeat that the host has answered.</summary>
+    /// <summary>A writer may begin a push only within this time of sending a heartbeat that the host has
+    /// answered.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
 
-    /// <summary>What a host waits beyond lease and push, for clocks that run at different speeds.</summary>
+    /// <summary>The extra time that a host waits after the lease and the push timeout, to allow for clock
+    /// drift.</summary>
     public static readonly TimeSpan LeaseMargin = TimeSpan.FromSeconds(2);
 
-    /// <summary>It leaves an answer 3 s.</summary>
+    /// <summary>The heartbeat interval. It leaves 3 s of the lease for the answer.</summary>
     public static readonly TimeSpan HeartbeatEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often a writer says that it has no demand yet.</summary>
+    /// <summary>How often a writer tells a waiting host that it has no demand yet.</summary>
     public static readonly TimeSpan WaitsEvery = TimeSpan.FromSeconds(4);
 
     /// <summary>A call ends when the other side makes no progress for this long.</summary>
@@ -26,32 +28,37 @@ internal static class OfferLimits
     /// long.</summary>
     public static readonly TimeSpan KeptCallIdleMax = TurnMax / 2;
 
-    /// <summary>Bytes of lines in an offer, unless it is one fragment: a push of the default size.</summary>
+    /// <summary>The maximum bytes of lines in an offer, unless it is a single fragment. This is the default size of a
+    /// push.</summary>
     public const int LineBytesMax = 1024 * 1024;
 
-    /// <summary>The same while the writer says that it has room. The way of an offer costs both sides a third of what
-    /// 1 MiB of lines do, and two round trips.</summary>
+    /// <summary>Replaces <see cref="LineBytesMax"/> while the writer reports spare capacity. Each offer costs two round
+    /// trips, and on both sides a third as much as 1 MiB of lines.</summary>
     public const int RoomyLineBytesMax = 8 * LineBytesMax;
 
-    /// <summary>Fragments in an offer: at 60 bytes each, a proposal is smaller than a chunk.</summary>
+    /// <summary>The maximum number of fragments in an offer. At 60 bytes each, a proposal is smaller than a
+    /// chunk.</summary>
     public const int FragmentsMax = 1000;
 
-    /// <summary>Bytes of an offer, compressed or not. The largest fragment is a request of OpenTelemetry that is not
-    /// cut; a line has at most 8 MiB.</summary>
+    /// <summary>The maximum size of an offer, compressed or not. The largest fragment is an unsplit OpenTelemetry
+    /// request; a line has at most 8 MiB.</summary>
     public const int BytesMax = 64 * 1024 * 1024;
 
-    /// <summary>Bytes of an offer in one message of a call. A writer refuses messages of twice that.</summary>
+    /// <summary>The maximum bytes of an offer in one message of a call. A writer rejects messages above twice this
+    /// size.</summary>
     public const int ChunkBytesMax = 64 * 1024;
 
-    /// <summary>Bytes of the progress in a proposal, so that both fit into a message.</summary>
+    /// <summary>The maximum size of the progress record in a proposal, so that the whole proposal fits into one
+    /// message.</summary>
     public const int ProgressBytesMax = 48 * 1024;
 
-    /// <summary>Offers whose bytes a writer demands of one host at a time.</summary>
+    /// <summary>The maximum number of offers that a writer lets one host upload at a time.</summary>
     public const int UploadsMax = 4;
 
-    /// <summary>Endpoints of its own that a host names when it calls.</summary>
+    /// <summary>The maximum number of its own endpoints that a host names when it opens a link.</summary>
     public const int OwnEndpointsMax = 256;
 
-    /// <summary>Characters of a tenant, a destination or an endpoint. Loki takes tenants of 150.</summary>
+    /// <summary>The maximum length of a tenant, destination or endpoint name. Loki accepts tenants of 150
+    /// characters.</summary>
     public const int NameLengthMax = 1024;
 }

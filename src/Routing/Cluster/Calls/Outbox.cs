@@ -3,10 +3,11 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>The messages that wait for one link. Nobody waits for a node that does not read: its link ends.</summary>
+/// <summary>The queue of outgoing messages for one link. Senders never wait: if the peer does not read and the queue
+/// overflows, the link ends.</summary>
 internal sealed class Outbox(long bytesMax)
 {
-    private const int MessageBytes = 64; // what a message takes besides its content
+    private const int MessageBytes = 64; // overhead per message, in addition to its content
 
     private readonly Queue<(LinkMessage Message, int Bytes)> _waiting = new();
     private readonly Signal _more = new();
@@ -14,11 +15,12 @@ internal sealed class Outbox(long bytesMax)
     private long _bytes;
     private Action? _overflow;
 
-    /// <summary>More came than it holds.</summary>
+    /// <summary>Whether more was posted than the queue can hold.</summary>
     public bool HasOverflowed { get; private set; }
 
-    /// <summary>Any thread; never waits.</summary>
-    /// <param name="message">Not changed afterwards: several links may share it.</param>
+    /// <summary>Queues a message, or returns false if the outbox has overflowed. Thread-safe, and never
+    /// waits.</summary>
+    /// <param name="message">Must not be changed afterwards, because several links may share it.</param>
     public bool TryPost(LinkMessage message)
     {
         var bytes = MessageBytes + (message.Envelope?.Message.Length ?? 0);
@@ -37,22 +39,23 @@ internal sealed class Outbox(long bytesMax)
         return !HasOverflowed;
     }
 
-    /// <summary>Returns when all that was posted has been sent.</summary>
+    /// <summary>Waits until all posted messages have been sent.</summary>
     public async ValueTask FlushAsync(CancellationToken cancel)
     {
         while (Volatile.Read(ref _bytes) > 0) await _emptied.WaitAsync(cancel);
     }
 
-    /// <summary>Sends what is posted and hands on what comes, until the call ends.</summary>
-    /// <exception cref="CallException">Why it has ended.</exception>
+    /// <summary>Sends the posted messages and passes received ones to <paramref name="take"/>, until the call
+    /// ends.</summary>
+    /// <exception cref="CallException">The call has ended. The message says why.</exception>
     public async Task RunAsync(
         ICall<LinkMessage, LinkMessage> call, Func<LinkMessage, CancellationToken, ValueTask> take,
         CancellationToken cancel)
     {
-        // Not disposed: a late post may still cancel it. It has no timer, and the link below is undone.
+        // Not disposed: a late post may still cancel it. It has no timer, and the registration below is disposed.
         var ended = new CancellationTokenSource();
         await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), ended);
-        _overflow = () => _ = ended.CancelAsync(); // who posts may hold a lock
+        _overflow = () => _ = ended.CancelAsync(); // the poster may hold a lock
         var sending = SendAsync(call, ended);
         try
         {

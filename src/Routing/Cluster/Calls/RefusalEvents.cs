@@ -4,10 +4,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>Counts and logs what a writer refuses, on its side or on that of the host. Any thread.</summary>
+/// <summary>Counts and logs a writer's rejections, on the writer or on the rejected host. Thread-safe.</summary>
 internal sealed class RefusalEvents(NodeEvents node, TimeProvider time)
 {
-    /// <summary>A refused host asks again and again, so the log tells of each reason so often at the most.</summary>
+    /// <summary>Each reason is logged at most once per this interval, because a rejected host keeps retrying.</summary>
     private static readonly TimeSpan LogEvery = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<(string Side, string Reason), long> _loggedAt = [];
@@ -16,7 +16,7 @@ internal sealed class RefusalEvents(NodeEvents node, TimeProvider time)
         "weir_fleet_refusals_total", "Requests that this node rejected as a writer, or that a writer rejected from "
             + "this host.", "side", "reason");
 
-    /// <param name="caller">Name or address of who was refused.</param>
+    /// <param name="caller">The name or address of the rejected node.</param>
     public void Refused(Refusal refusal, string caller) => Note("writer", refusal, new LogField("host", caller));
 
     public void WasRefused(Refusal refusal, string writer) => Note("host", refusal, new LogField("writer", writer));

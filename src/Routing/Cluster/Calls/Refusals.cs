@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>Why a writer refuses a node. Both of them log the text, so it is true on either side.</summary>
+/// <summary>The reasons why a writer rejects a node. Both nodes log the text, so it must make sense on either
+/// side.</summary>
 internal static class Refusals
 {
     public static Refusal Twin { get; } = Of("copied_storage", LinkFaults.CopiedStorage.Create());
@@ -19,12 +20,12 @@ internal static class Refusals
     public static Refusal NoEndpoint { get; } = Of("unknown_endpoint",
         "the writer has no such endpoint", "give all writers the same endpoints");
 
-    /// <returns>Null when the version is served.</returns>
+    /// <returns>Null if the version is supported.</returns>
     public static Refusal? OfProtocol(uint version) => version <= OfferLimits.Protocol ? null : Of("newer_protocol",
         $"the writer supports protocol {OfferLimits.Protocol}, but the caller uses {version}",
         "upgrade the writers first");
 
-    /// <returns>Null when a link may begin with it.</returns>
+    /// <returns>Null if the handshake is valid.</returns>
     public static Refusal? OfHello(Hello? hello) => hello is null
         || hello.OwnEndpoints.Count > OfferLimits.OwnEndpointsMax
         || hello.OwnEndpoints.Any(name => name.Length > 4 * OfferLimits.NameLengthMax)
@@ -38,7 +39,7 @@ internal static class Refusals
     public static Refusal OfClock(TimeSpan ahead) =>
         Of("clock", LinkFaults.Clock.Create().With(ahead > TimeSpan.Zero ? "ahead" : "behind", ahead.Duration()));
 
-    /// <param name="what">What the caller has sent.</param>
+    /// <param name="what">Describes the malformed input, such as "a node without a key".</param>
     public static Refusal OfMalformed(string reason, string what) => Of(reason,
         $"the writer rejected {what}", "if the host runs Weir, report this as a bug");
 

@@ -2,7 +2,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>Tells whether a node's state is worth a report: a node of a fleet reports only what has changed.</summary>
+/// <summary>Decides whether a node's state needs to be reported. A node of a fleet reports only after a
+/// change.</summary>
 internal sealed class StateNews(TimeProvider time)
 {
     private NodeState? _reported;
@@ -11,7 +12,7 @@ internal sealed class StateNews(TimeProvider time)
     /// <summary>Shortest time between two reports.</summary>
     public TimeSpan Gap { get; set; }
 
-    /// <returns>True when it is to be reported; it then counts as reported.</returns>
+    /// <returns>True if the state should be reported. It then counts as reported.</returns>
     public bool TryReport(NodeState state)
     {
         var plain = WithoutNoise(state);
@@ -23,7 +24,8 @@ internal sealed class StateNews(TimeProvider time)
         return true;
     }
 
-    /// <summary>Clocks always change, and averages take minutes to reach zero.</summary>
+    /// <summary>Clears the clocks, which always change, and rounds the averages, which take minutes to reach
+    /// zero.</summary>
     private static NodeState WithoutNoise(NodeState state)
     {
         var plain = state.Clone();

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>A call whose two sides take turns, and that ends when the other one takes too long for its turn.</summary>
+/// <summary>Wraps a call whose two sides take turns, and ends it when the other side takes too long for its
+/// turn.</summary>
 internal sealed class TimedCall<TSent, TReceived> : IDisposable
 {
     private readonly ICall<TSent, TReceived> _call;
@@ -9,7 +10,7 @@ internal sealed class TimedCall<TSent, TReceived> : IDisposable
     private readonly CancellationTokenSource _late;
     private readonly CancellationTokenRegistration _linked;
 
-    /// <param name="call">It is disposed with this.</param>
+    /// <param name="call">Disposed together with this object.</param>
     public TimedCall(ICall<TSent, TReceived> call, TimeSpan turnMax, TimeProvider time, CancellationToken cancel)
     {
         (_call, _turnMax, _cancel) = (call, turnMax, cancel);

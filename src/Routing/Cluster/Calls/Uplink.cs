@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>The send window that all uploads of a host share, sized from the writers' receipts. Any thread.</summary>
+/// <summary>The send window that all uploads of a host share, sized from the writers' receipts. Thread-safe.</summary>
 /// <remarks>TCP and HTTP/2 would buffer a minute of a slow link's traffic, and a heartbeat behind that would miss its
 /// lease. So the window holds one round trip and <see cref="QueueDelay"/> of the measured bandwidth.</remarks>
 internal sealed class Uplink(TimeProvider time)
@@ -35,7 +35,7 @@ internal sealed class Uplink(TimeProvider time)
     /// lanes would fill a slow link until all calls time out.</summary>
     public ByteGate Proposals { get; } = new(ProposalBytesMin, int.MaxValue);
 
-    /// <summary>Bytes that an upload sends for one receipt.</summary>
+    /// <summary>How many bytes an upload sends per receipt.</summary>
     public int SegmentBytes
     {
         get

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>The facts of a fragment as they travel.</summary>
+/// <summary>Converts the facts of a fragment to and from their wire format.</summary>
 internal static class WireFacts
 {
     public static Contents ToContents(this FragmentFacts facts) => new()

@@ -9,28 +9,28 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>What a host does with the words of its writer.</summary>
+/// <summary>Handles the messages that a host receives from its writer.</summary>
 internal interface IHostLinkEvents
 {
     /// <summary>Names of this host's own endpoints: those that it declares, and those with a backlog.</summary>
     IEnumerable<string> OwnEndpoints { get; }
 
-    /// <param name="isNewLink">It is the writer's first word.</param>
+    /// <param name="isNewLink">Whether this is the first directory on the link.</param>
     void TakeDirectory(FleetDirectory directory, string writer, bool isNewLink);
 
     void TakeCertificate(ByteString certificate);
 }
 
-/// <summary>A host's call to one writer. The host reports over it, is asked, and learns the directory. No line that is
-/// delivered depends on it.</summary>
+/// <summary>A host's control link to one writer. It carries the host's reports, requests to the host, and the fleet
+/// directory. Delivery of lines does not depend on it.</summary>
 internal sealed class HostLink(
     IWriterCalls calls, WriterAddresses addresses, RefusalEvents refusals, TimeProvider time, Random random)
     : INodeMessages
 {
     private const int InboxMax = 64;
 
-    /// <summary>Links over which a stopping host tries to send its goodbye. A writer that is down fails at once.
-    /// </summary>
+    /// <summary>The number of links over which a stopping host tries to send its goodbye. A writer that is down fails
+    /// at once.</summary>
     private const int GoodbyeAttemptsMax = 4;
 
     private const long OutboxBytesMax = 2L * MembershipLimits.MessageBytesMax;
@@ -41,17 +41,17 @@ internal sealed class HostLink(
     /// seconds, and one of release 0.2 never confirms.</summary>
     private static readonly TimeSpan ConfirmedWithin = TimeSpan.FromSeconds(5);
 
-    /// <summary>A notice is repeated while it holds.</summary>
+    /// <summary>How long a notice is shown. The writer repeats it for as long as it applies.</summary>
     private static readonly TimeSpan NoticeShownFor = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly StateNews _news = new(time);
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
-    private readonly Dictionary<string, long> _peers = new(StringComparer.Ordinal); // with their starts
+    private readonly Dictionary<string, long> _peers = new(StringComparer.Ordinal); // start time by id
     private readonly ChangeSignal _ended = new();
     private readonly Signal _retryNow = new();
     private Outbox? _outbox;
-    private NodeMessage? _goodbye; // the first, and later the second
+    private NodeMessage? _goodbye; // replaced by the second goodbye
     private volatile bool _isRunning;
     private volatile bool _hasSentGoodbye; // the second one
     private LinkMessage? _state; // the newest, whether it was reported or not
@@ -67,7 +67,7 @@ internal sealed class HostLink(
         }
     }
 
-    /// <summary>What the writer has lately found wrong with this host.</summary>
+    /// <summary>The warning that the writer has sent about this host in the last minute, if any.</summary>
     public (Refusal Notice, DateTimeOffset Since)? Notice
     {
         get
@@ -89,8 +89,8 @@ internal sealed class HostLink(
         lock (_gate) _trouble = (fault, _trouble?.Since ?? time.GetUtcNow());
     }
 
-    /// <summary>A host answers writers, and tells them how it is. It asks nobody, and tells other hosts
-    /// nothing.</summary>
+    /// <summary>Sends a response, or the host's state or goodbye, to the writer. Other broadcasts are dropped: a host
+    /// sends no requests, and nothing to other hosts.</summary>
     public async ValueTask<bool> SendAsync(string? node, ReadOnlyMemory<byte> message, CancellationToken cancel)
     {
         var wrapped = new LinkMessage
@@ -117,7 +117,7 @@ internal sealed class HostLink(
 
     /// <summary>Repeats the goodbye after the host's last push, and waits until the writer has read it. Best effort.
     /// </summary>
-    /// <param name="goodbye">With the backlog and all else that stays on the host.</param>
+    /// <param name="goodbye">The final goodbye, with the backlog and all other data that stays on the host.</param>
     public async Task ConfirmGoodbyeAsync(Goodbye goodbye)
     {
         var version = _ended.Version;
@@ -189,7 +189,7 @@ internal sealed class HostLink(
         // Not disposed: a lane may still cancel it.
         var lost = new CancellationTokenSource(OfferLimits.TurnMax, time);
         await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), lost);
-        // A lane notices sooner than the pings of the connection that a writer stands still.
+        // A lane notices a stalled writer sooner than the connection's pings do.
         var isEnded = false;
         void End(string failed)
         {
@@ -268,8 +268,10 @@ internal sealed class HostLink(
             if (_state is not null && _goodbye is null) _outbox?.TryPost(_state);
     }
 
-    /// <summary>Under the lock, once the writer has answered on this link.</summary>
-    /// <param name="isNewLink">Its writer may never have heard of this run, and would then ignore the goodbye.</param>
+    /// <summary>Queues the goodbye, if there is one. Call it under the lock, once the writer has answered on this
+    /// link.</summary>
+    /// <param name="isNewLink">If true, the state is sent first. The writer may not know this run of the host, and
+    /// would then ignore the goodbye.</param>
     private void PostGoodbye(bool isNewLink)
     {
         if (_goodbye is null || _outbox is null) return;
@@ -278,7 +280,7 @@ internal sealed class HostLink(
         if (isPosted && _goodbye.Goodbye.HasBacklogBytes) _hasSentGoodbye = true;
     }
 
-    /// <summary>A host hears of the hosts that share work with it.</summary>
+    /// <summary>Tracks the other hosts that share work with this one, whose states the writer forwards.</summary>
     private void NotePeer(NodeMessage message)
     {
         if (message.State is not null) _peers[message.From] = message.StartedAtMs;

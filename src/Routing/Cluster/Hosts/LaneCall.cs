@@ -3,18 +3,18 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>The call of a lane to a writer. A busy lane keeps it from offer to offer: to begin and end a call costs
-/// both sides more than a small offer does.</summary>
+/// <summary>A lane's call to a writer. A busy lane reuses the call for successive offers, because opening and closing a
+/// call costs both sides more than a small offer does.</summary>
 internal sealed class LaneCall(IWriterCalls calls, TimeProvider time)
 {
     private TimedCall<HostMessage, WriterMessage>? _call;
     private string _address = "";
     private long? _finishedAt;
 
-    /// <summary>Whether its last offer has had an outcome a moment ago.</summary>
+    /// <summary>Whether the last offer got its outcome so recently that the call is worth keeping.</summary>
     public bool IsBusy => _finishedAt is { } at && time.GetElapsedTime(at) < OfferLimits.KeptCallIdleMax;
 
-    /// <returns>The call that was kept, or a new one.</returns>
+    /// <returns>The reused call, or a new one.</returns>
     public TimedCall<HostMessage, WriterMessage> Open(string address, CancellationToken cancel)
     {
         if (!IsBusy || address != _address) Close();

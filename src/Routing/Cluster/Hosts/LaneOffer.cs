@@ -17,7 +17,8 @@ internal enum OfferState
     /// <summary>The writer of the current attempt has them. Its outcome will say whether it pushed them.</summary>
     Uploaded,
 
-    /// <summary>They may have been pushed, so a writer asks the endpoint first. This state is final.</summary>
+    /// <summary>They may have been pushed, so a writer queries the endpoint before it pushes them. This state is
+    /// final.</summary>
     InDoubt,
 }
 
@@ -31,7 +32,7 @@ internal sealed class LaneOffer(
     private const int ProposedFragmentBytes = 50;
 
     private long _waitsSince = time.GetTimestamp(); // no earlier process or forwarder has granted a lease since
-    private (long Fragment, ulong? LeasedTo)? _recorded; // in LeaseWaits; without a writer while the lane waits
+    private (long Fragment, ulong? LeasedTo)? _recorded; // as stored in LeaseWaits; LeasedTo is null while waiting
     private Lease? _lease; // while a writer may push the fragments
     private TimeSpan? _pushTimeout; // the longest that a writer has named
 
@@ -47,7 +48,8 @@ internal sealed class LaneOffer(
         : route.LeaseEnd(TimeSpan.MaxValue / 2);
 
     /// <summary>Starts the next offer with fragments that were just taken.</summary>
-    /// <param name="wasOffered">By an earlier process or forwarder, to a writer that is no longer known.</param>
+    /// <param name="wasOffered">Whether an earlier process or forwarder offered the fragments, to a writer that is no
+    /// longer known.</param>
     public void Begin(bool wasOffered)
     {
         if (!wasOffered)
@@ -106,8 +108,9 @@ internal sealed class LaneOffer(
         if (fragments.Count > 0 && next != State) MoveTo(next);
     }
 
-    /// <param name="linkBytesMax">Compressed; the first fragment may exceed it. An offer in doubt ignores it, because
-    /// a writer repeats a lost outcome only for a proposal with all the fragments of that outcome.</param>
+    /// <param name="linkBytesMax">The limit on compressed bytes; the first fragment may exceed it. An offer in doubt
+    /// ignores it, because a writer repeats a lost outcome only for a proposal with all the fragments of that
+    /// outcome.</param>
     public Proposal CreateProposal(LaneKey offeredAs, long linkBytesMax)
     {
         var (destination, endpoint, tenant, partition) = offeredAs;
@@ -142,7 +145,7 @@ internal sealed class LaneOffer(
         return proposal;
     }
 
-    /// <summary>Keeps what a writer has reported. Never waits.</summary>
+    /// <summary>Records the push progress that a writer has reported for these fragments. Never waits.</summary>
     public void NoteProgress(ByteString record)
     {
         if (record.IsEmpty) return;
@@ -151,7 +154,8 @@ internal sealed class LaneOffer(
             .ToDictionary(fragment => fragment, fragment => reported[fragment.Id].First()));
     }
 
-    /// <summary>Call it before an upload to a writer that will send entries without reporting it first.</summary>
+    /// <summary>Marks the recorded progress as in doubt. Call it before an upload to a writer that will push without
+    /// reporting its progress first.</summary>
     public async ValueTask PutInDoubtAsync(Proposal proposal)
     {
         var known = ListProgress(proposal);
@@ -174,7 +178,8 @@ internal sealed class LaneOffer(
         return known;
     }
 
-    /// <summary>Halves the proposal until its progress fits. That of a single fragment is left out instead.</summary>
+    /// <summary>Adds the recorded progress, and halves the proposal until it fits. If a single fragment's progress is
+    /// too large, it is omitted.</summary>
     private void AddProgress(Proposal proposal)
     {
         var known = ListProgress(proposal);
@@ -189,14 +194,15 @@ internal sealed class LaneOffer(
         }
     }
 
-    /// <summary>The spool's mark follows, so that every state but Unsent is InDoubt after a restart.</summary>
+    /// <summary>Sets the state and the spool's send mark, so that every state except Unsent becomes InDoubt after a
+    /// restart.</summary>
     private void MoveTo(OfferState state)
     {
         State = state;
         lane.NoteBegun(state == OfferState.Unsent ? fragments[0].Id - 1 : fragments[^1].Id);
     }
 
-    /// <param name="Writer">Its incarnation; 0: not known.</param>
+    /// <param name="Writer">The writer's incarnation; 0 if it is unknown.</param>
     /// <param name="AnsweredAt">When this host got the last heartbeat that it answered.</param>
     private readonly record struct Lease(ulong Writer, long AnsweredAt);
 }

@@ -70,7 +70,8 @@ internal sealed class OfferAttempt(
         return this;
     }
 
-    /// <summary>Also returns when the writer ends the offer.</summary>
+    /// <summary>Receives messages until the wanted one arrives or the writer ends the offer. Answers heartbeats
+    /// meanwhile.</summary>
     private async Task ReceiveUntilAsync(WriterMessage.BodyOneofCase wanted)
     {
         do

@@ -17,12 +17,12 @@ using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 namespace Weir.Routing.Cluster.Hosts;
 
 /// <summary>Offers the fragments of a lane to the writer that owns it, one offer at a time. The spool keeps each
-/// fragment until the writer has told its outcome.</summary>
+/// fragment until the writer has reported its outcome.</summary>
 /// <remarks>It supplies both ends of the lane's stream: it reads attempts, and concludes them.</remarks>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class OfferForwarder : LaneRunner
 {
-    // A handover or a restart of a writer takes this many attempts, and is no trouble.
+    // A handover or a restart of a writer can take this many attempts, so they are not reported as a fault.
     private const int QuietAttempts = 4;
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromSeconds(4));
@@ -36,16 +36,16 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly OutcomeBook _book;
     private readonly LaneCall _call;
     private readonly LaneOffer _offer;
-    private string? _owner; // its address
+    private string? _owner; // the address of the writer that owns the lane
     private bool _writerKnowsSideLanes;
     private ByteGate? _sideTurn; // held during an attempt
     private TimeSpan _delay; // before the next attempt
     private int _proposalBytes; // held in the uplink until the writer answers
-    private volatile bool _mayBePaused = true; // until a writer has said otherwise
+    private volatile bool _mayBePaused = true; // until a writer reports otherwise
     private volatile bool _isSplit; // the writer needs several requests for the current attempt
-    private volatile bool _isHeld; // by a writer that can end it on request
+    private volatile bool _isHeld; // the writer has the offer, and can end it on request
     private CancellationToken _stop;
-    private int _attempts; // in a row, that finished no fragment
+    private int _attempts; // consecutive attempts that finished no fragment
 
     /// <param name="offeredAs">The lane under the names that the writers know.</param>
     public OfferForwarder(ILaneQueue lane, LaneKey offeredAs, WritersRoute route, WriterContext context, Random random)
@@ -131,7 +131,8 @@ internal sealed class OfferForwarder : LaneRunner
         ReleaseSideTurn();
     }
 
-    /// <summary>Waits for the next attempt: with the fragments that the last one left, or else with new ones.</summary>
+    /// <summary>Waits for the next attempt. It offers the fragments that the last attempt left unfinished, or else new
+    /// ones.</summary>
     private async Task<IOfferAttempt> ReadAsync(CancellationToken cancel, CancellationToken endCall)
     {
         while (true)
@@ -177,8 +178,8 @@ internal sealed class OfferForwarder : LaneRunner
         _sideTurn = null;
     }
 
-    /// <summary>Only the outcome tells which requests were answered. A writer of 0.6.0 sends it after the last one.
-    /// </summary>
+    /// <summary>Whether a stop should wait for the outcome of an offer that needs several requests. Only the outcome
+    /// says which were answered. A writer of 0.6.0 sends it after the last request.</summary>
     private bool IsFinishing() =>
         _isSplit && _offer.State != OfferState.Unsent && (_isHeld || Progress.IsProgressing);
 
@@ -259,7 +260,8 @@ internal sealed class OfferForwarder : LaneRunner
         return delay;
     }
 
-    /// <summary>A larger offer has to fit the link too, if it compresses like the last one.</summary>
+    /// <summary>Sizes the next offer. A larger offer must also fit the link, assuming that it compresses like the last
+    /// one.</summary>
     private TakeLimit GetTakeLimit(WriterMessage said, Proposal last)
     {
         var fitting = _route.Calls.Uplink.OfferBytes * last.Fragments.Sum(one => (long)one.Contents.LineBytes)

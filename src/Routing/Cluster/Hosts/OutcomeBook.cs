@@ -9,7 +9,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>Enters what became of offered fragments: in the spool with its dead letters, in metrics and log.</summary>
+/// <summary>Records the outcome of offered fragments in the spool, including dead letters, and in the metrics and the
+/// log.</summary>
 internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
 {
     private readonly Metric _entries = context.Events.Metrics.Counter(
@@ -25,7 +26,7 @@ internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
     public static int SizeOf(Fragment fragment) => Math.Max(fragment.Body.Length, fragment.Facts.UncompressedLength);
 
     /// <summary>Acknowledges the first fragments, and removes them from the list.</summary>
-    /// <returns>Their bytes.</returns>
+    /// <returns>The compressed size of these fragments.</returns>
     public int Finish(List<Fragment> inFlight, int count, Outcome outcome)
     {
         var finished = inFlight[..count];
@@ -45,7 +46,8 @@ internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
         return bytes;
     }
 
-    /// <summary>Makes a dead letter of the first fragment when no writer could take it.</summary>
+    /// <summary>Dead-letters the first fragment if no writer could accept it, because it is damaged or too large, or
+    /// its tenant is invalid.</summary>
     public bool TryRefuseFirst(List<Fragment> inFlight)
     {
         var first = inFlight[0];

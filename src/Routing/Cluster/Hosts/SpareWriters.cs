@@ -5,12 +5,12 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>Tests whether a host reaches the writers that it would need after a failure. Any thread.</summary>
-/// <param name="listAddresses">Those of the join token and of the directory.</param>
+/// <summary>Tests whether a host reaches the writers that it would need after a failure. Thread-safe.</summary>
+/// <param name="listAddresses">Lists the writer addresses from the join token and the directory.</param>
 internal sealed class SpareWriters(
     Func<IEnumerable<string>> listAddresses, WriterProbe probe, TimeProvider time, Random random)
 {
-    /// <summary>Connections to a load balancer, to find a second writer behind it.</summary>
+    /// <summary>How many connections are made to a load balancer to find a second writer behind it.</summary>
     private const int BalancerProbesMax = 4;
 
     private static readonly TimeSpan TestEvery = TimeSpan.FromHours(1);
@@ -21,8 +21,8 @@ internal sealed class SpareWriters(
     private volatile FleetDirectory _directory = new();
     private volatile Fault? _note;
 
-    /// <summary>Null unless the host depends on one of several writers. That is unknown behind a load balancer.
-    /// </summary>
+    /// <summary>The note for a host that reaches only one of several writers; otherwise null. Behind a load balancer
+    /// this cannot be determined.</summary>
     public Fault? Note => _note;
 
     public void Follow(FleetDirectory directory)
@@ -40,7 +40,8 @@ internal sealed class SpareWriters(
         {
             await _changed.WaitAsync(failures == 0 ? TestEvery : Retest.Delay(failures), time, cancel);
 
-            // All hosts learn of a new writer at once. The gap between reports grows with their number.
+            // Spread the tests, because all hosts learn of a new writer at once. The report gap grows with the number
+            // of hosts.
             var spread = SpreadMin + TimeSpan.FromMilliseconds(_directory.ReportGapMs) * 4 * _directory.Writers.Count;
             await Task.Delay(spread * random.NextDouble(), time, cancel);
             if (_directory.Writers.Count > 1) await TestAsync(cancel);

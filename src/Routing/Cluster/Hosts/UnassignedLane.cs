@@ -5,12 +5,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>Says why fragments wait for a destination as a whole. It is stopped when the endpoints are known.</summary>
-/// <param name="linkTrouble">Why no writer has told its endpoints; null when one has.</param>
+/// <summary>The runner of a lane whose destination has no known endpoints yet. It only reports why the fragments wait,
+/// and is stopped when the endpoints are known.</summary>
+/// <param name="linkTrouble">Returns why no writer has sent its endpoints, or null if one has.</param>
 internal sealed class UnassignedLane(ILaneQueue lane, Func<Fault?> linkTrouble, WriterContext context)
     : LaneRunner("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
 {
-    /// <summary>The first contact takes less.</summary>
+    /// <summary>The delay before the wait is reported. The first contact with a writer normally takes less.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(3);
 
     private readonly ILaneQueue _lane = lane;

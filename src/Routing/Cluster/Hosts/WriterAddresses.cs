@@ -4,22 +4,24 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>The addresses at which a host may find a writer, and how they did. Any thread.</summary>
+/// <summary>The known writer addresses of a host, with their recent failures. Chooses the address for each call.
+/// Thread-safe.</summary>
 internal sealed class WriterAddresses(TimeProvider time, Random random)
 {
     private const int ErrorsShownMax = 5;
 
-    // Behind a load balancer no writer's own address ever works, and each try of one costs a lane some seconds.
+    // Behind a load balancer, the writers' own addresses never work, and each attempt costs a lane several seconds.
     private static readonly Backoff Avoidance = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(5));
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (int Failures, long At)> _failed = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, string> _errors = new(StringComparer.Ordinal); // since a call worked
+    // since the last successful call
+    private readonly SortedDictionary<string, string> _errors = new(StringComparer.Ordinal);
     private string[] _known = [];
     private string? _working;
     private string? _lastGood;
 
-    /// <summary>An address has failed. Not under a lock.</summary>
+    /// <summary>Raised outside the lock when an address has failed.</summary>
     public event Action<string>? Failed;
 
     public void Replace(IEnumerable<string> addresses)
@@ -35,19 +37,19 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         }
     }
 
-    /// <param name="preferred">Taken unless it is avoided.</param>
-    /// <returns>Null when none is known.</returns>
+    /// <param name="preferred">Chosen unless it has failed recently.</param>
+    /// <returns>Null if no address is known.</returns>
     public string? Choose(string? preferred = null)
     {
         lock (_gate)
         {
             if (preferred is not null && AvoidedFor(preferred) <= TimeSpan.Zero) return preferred;
-            // Of those that have failed, each gets its turn: any of them may be the first to come back.
+            // Failed addresses take turns, because any of them may be the first to recover.
             return _working ?? _known.MinBy(GetFailedAt);
         }
     }
 
-    /// <returns>The addresses to search, the last good one first; none while one works.</returns>
+    /// <returns>The addresses to search, with the last good one first. Empty while an address works.</returns>
     public IReadOnlyList<string> ListCandidates()
     {
         lock (_gate)

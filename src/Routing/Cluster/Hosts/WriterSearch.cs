@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>While no address works, tries all of them in parallel, staggered. Lanes try one after another, and each
-/// address that drops packets costs them a timeout.</summary>
+/// <summary>While no writer address works, probes all of them in parallel, with staggered starts. Lanes try addresses
+/// one by one, and each address that drops packets costs them a timeout.</summary>
 internal sealed class WriterSearch(WriterAddresses addresses, WriterProbe probe, TimeProvider time)
 {
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(250);

@@ -11,8 +11,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>How a host of a fleet hands over its fragments: it offers them to writers, a lane for each of their
-/// endpoints.</summary>
+/// <summary>The fragment route of a host in a fleet. It offers fragments to the writers, with one lane for each of
+/// their endpoints.</summary>
 internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresses, RefusalEvents Refusals)
     : FragmentRoute
 {
@@ -34,14 +34,14 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>Why no writer has told its endpoints; null when one has.</summary>
+    /// <summary>Returns why no writer has sent its endpoints, or null if one has.</summary>
     public Func<Fault?> LinkTrouble { get; init; } = () => null;
 
     /// <summary>How long an unanswered offer stays with its writer, given the time that a push can take.</summary>
     public Func<TimeSpan, TimeSpan> LeaseEnd { get; init; } =
         pushTimeout => OfferLimits.Lease + pushTimeout + OfferLimits.LeaseMargin;
 
-    /// <summary>Null: every start begins the wait for a lease again.</summary>
+    /// <summary>Stores lease waits across restarts. If null, every start begins the wait for a lease again.</summary>
     public ILeaseWaits? LeaseWaits { get; init; }
 
     /// <summary>The last writer that demanded an offer runs 0.6.0 or earlier, and would refuse a lookup.</summary>
@@ -49,7 +49,8 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
 
     internal override string Placeholder => LaneKey.Writers;
 
-    /// <summary>Puts names in force. Call it through <see cref="Delivery.NodeDelivery.RerouteAsync"/>.</summary>
+    /// <summary>Switches to the given endpoints. Call it through
+    /// <see cref="Delivery.NodeDelivery.RerouteAsync"/>.</summary>
     public void Adopt(IReadOnlyList<DirectoryEntry> endpoints)
     {
         lock (_gate)
@@ -59,7 +60,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>Admits one side lane of an endpoint and tenant at a time.</summary>
+    /// <summary>Returns the gate that admits one side lane of an endpoint and tenant at a time.</summary>
     public ByteGate GetSideTurn(LaneKey lane)
     {
         lock (_gate)
@@ -88,8 +89,8 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>Finds the writers' endpoints for a destination of this host. A module that declares an endpoint which
-    /// the writers lack means another server, even if its label is the same.</summary>
+    /// <summary>Finds the writers' endpoints for a destination of this host. If a module declares an endpoint that the
+    /// writers lack, it refers to another server and does not match, even if its label is the same.</summary>
     public List<DirectoryEntry> Match(string destination, IReadOnlyList<DirectoryEntry> directory)
     {
         var matched = DestinationMatch.Find(destination, directory.Select(entry => entry.Destination));
@@ -138,8 +139,8 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>A writer takes one offer at a time from each lane of a host. Several modules can match one
-    /// destination, so each gets a range of partitions.</summary>
+    /// <summary>Returns the key under which the lane is offered. A writer accepts one offer at a time from each lane of
+    /// a host. Several modules can match one destination, so each gets a range of partitions.</summary>
     private static LaneKey GetOfferedKey(LaneKey lane, DirectoryEntry endpoint)
     {
         var range = lane.Destination == endpoint.Destination ? 0 : (int)Fnv1a.Add(Fnv1a.Start, lane.Destination) | 1;

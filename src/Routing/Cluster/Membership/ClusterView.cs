@@ -8,17 +8,17 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>The cluster as one node sees it, put together from what all nodes said last. No number is trusted to be in
-/// range.</summary>
-/// <param name="members">Of <see cref="Members.All"/>.</param>
+/// <summary>The cluster as one node sees it, assembled from the latest state of every node. Reported numbers are not
+/// trusted to be in range.</summary>
+/// <param name="members">From <see cref="Members.All"/>.</param>
 public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses)
 {
-    /// <summary>No cluster has more; a larger count is a mistake of its sender.</summary>
+    /// <summary>No cluster has more shards, so a larger count is an error of the node that reports it.</summary>
     private const int ShardsMax = 4096;
 
     private readonly Member[] _live = [.. members.Where(member => member.IsShown)];
 
-    // A host is told how its lane is, and only the writer knows why.
+    // The writers' errors by lane id. A host learns only the state of its lane, and only the writer knows the cause.
     private readonly ILookup<string, WriterLane> _causes = members
         .Where(member => member is { IsShown: true, IsWriter: true, State.Broker: null })
         .SelectMany(member => member.State.Lanes.Select(lane => new WriterLane(member.State.Name, lane)))
@@ -27,8 +27,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
 
     public IReadOnlyList<MemberView> Members => [.. members.Select(Describe)];
 
-    /// <summary>By destination and number; those without an owner too, where somebody knows how many there
-    /// are.</summary>
+    /// <summary>The shards by destination and number. Includes those without an owner if a node reports the shard
+    /// count.</summary>
     public IReadOnlyList<ShardView> Shards
     {
         get
@@ -49,7 +49,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         }
     }
 
-    /// <summary>Made once: most other parts need it, and a large fleet has thousands.</summary>
+    /// <summary>The lanes of all nodes. Cached, because most other properties need them, and a large fleet has
+    /// thousands.</summary>
     public IReadOnlyList<LaneView> Lanes => field ??=
     [
         .. _live.SelectMany(member => member.State.Lanes.Select(lane => Describe(member, lane)))
@@ -92,7 +93,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         }
     }
 
-    /// <summary>Null: no node uses one.</summary>
+    /// <summary>Null if no node uses a broker.</summary>
     public BrokerView? Broker
     {
         get
@@ -158,8 +159,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     private static string ReasonOf(Protocol.Cluster.BrokerState broker) => broker.BlockedBy.Length > 0
         ? $"publishing is blocked: {broker.BlockedBy}" : $"no connection: {broker.LastError}";
 
-    /// <summary>Nodes may believe for a while that they own the same one; the last to have got it is most likely
-    /// right.</summary>
+    /// <summary>Describes a shard that several nodes may briefly claim. The most recent claim is taken as the
+    /// owner.</summary>
     private static ShardView Describe((Member Member, ShardState Shard)[] claims)
     {
         var (owner, shard) = claims.MaxBy(claim => claim.Shard.OwnedSinceMs);
@@ -205,7 +206,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     {
         var named = FindNaming(id);
         var pushedTo = named.Select(one => one.destination!.PushedTo).FirstOrDefault(other => other.Length > 0, id);
-        // A host of a cluster names endpoints only to itself: those that its writers have told it.
+        // A host's endpoints count only if it has received them from its writers, with names that begin with @.
         var defining = (pushedTo == id ? named : FindNaming(pushedTo)).Where(one => one.destination!.Local
             || (one.destination.Endpoints is [var first, ..]
             && (one.member.IsWriter || first is ['@', ..] and not LaneKey.Broker))).ToArray();

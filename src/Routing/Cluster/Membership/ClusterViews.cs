@@ -5,67 +5,68 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>A node in an answer of the API.</summary>
-/// <param name="LastSeen">When it last said how it is, by the clock of the node that answers.</param>
-/// <param name="Unhealthy">The first components that are, with the reason.</param>
-/// <param name="IsHealthy">Known to be; false of a node that is not heard.</param>
-/// <param name="Shards">How many it owns; 0 of one that is gone.</param>
+/// <param name="LastSeen">When the node last reported its state, by the clock of the node that answers.</param>
+/// <param name="Unhealthy">The first few unhealthy components, each with the reason.</param>
+/// <param name="IsHealthy">Whether the node is known to be healthy. False if it is not reporting.</param>
+/// <param name="Shards">The number of shards that the node owns; 0 if the node is gone.</param>
 public sealed record MemberView(
     string Id, string Name, IReadOnlyList<string> Roles, string Version, MemberCondition Condition, bool IsDraining,
     string Address, DateTimeOffset StartedAt, double UptimeSeconds, DateTimeOffset LastSeen, bool IsHealthy,
     IReadOnlyList<string> Unhealthy, int Components, SpoolView? Spool, MemberBrokerView? Broker, int Shards, int Lanes)
 {
-    /// <summary>Unhealthy components that <paramref name="Unhealthy"/> does not name.</summary>
+    /// <summary>The number of further unhealthy components that <paramref name="Unhealthy"/> does not name.</summary>
     public int UnhealthyMore { get; init; }
 
-    /// <summary>The first components that work, and that somebody should look at, with the reason.</summary>
+    /// <summary>The first few components that work but need attention, each with the reason.</summary>
     public IReadOnlyList<string> Degraded { get; init; } = [];
 
     /// <summary>The longest that unread data of one of its sources has waited.</summary>
     public double ReadLagSeconds { get; init; }
 
-    /// <summary>In the last ten minutes, since its last normal stop.</summary>
+    /// <summary>Restarts after a crash or kill in the last ten minutes, since the node's last normal stop.</summary>
     public int UncleanRestarts { get; init; }
 
-    /// <summary>It has stopped, and is not expected back.</summary>
+    /// <summary>Whether the node has stopped and is not expected back.</summary>
     public bool IsRetired { get; init; }
 
-    /// <summary>It is absent, and <c>weir status</c> reports that as a problem.</summary>
+    /// <summary>Whether the node is absent, and <c>weir status</c> reports that as a problem.</summary>
     public bool IsAbsenceProblem { get; init; }
 }
 
-/// <param name="Trouble">What ails it and what to do about it; "" where it is healthy.</param>
+/// <param name="Trouble">The spool's fault and its remedy; "" if it is healthy.</param>
 public sealed record SpoolView(
     long Bytes, long BytesMax, long Fragments, long DeadLetters, bool IsHealthy, string Trouble);
 
 public sealed record MemberBrokerView(bool IsConnected, string Node, string BlockedBy, string LastError)
 {
-    /// <summary>Since when it is not connected or the broker accepts nothing; null while all is well.</summary>
+    /// <summary>Since when the node is disconnected or the broker blocks publishing; null while it is
+    /// healthy.</summary>
     public DateTimeOffset? TroubledSince { get; init; }
 
-    /// <summary>Why the node may not take part: another number of shards; "" where it may.</summary>
+    /// <summary>Why the node may not take part, such as a different shard count; "" if it may.</summary>
     public string Refusal { get; init; } = "";
 }
 
-/// <param name="Owner">Id of a node; "" for none.</param>
-/// <param name="AlsoClaimedBy">Nodes that have not noticed yet that they lost it.</param>
+/// <param name="Owner">The id of the owning node; "" if there is none.</param>
+/// <param name="AlsoClaimedBy">Nodes that have not yet noticed that they lost the shard.</param>
 public sealed record ShardView(
     string Destination, int Shard, string Owner, long Ready, long Unacknowledged, double OldestAgeSeconds,
     DateTimeOffset? OwnedSince, int ParkedLanes, IReadOnlyList<string> AlsoClaimedBy);
 
-/// <param name="Id">Names it to pause and resume it; the same on every node.</param>
-/// <param name="Tenant">As the endpoint is told; "" for none.</param>
-/// <param name="LagSeconds">Age of the oldest fragment that is owed.</param>
-/// <param name="NextAttemptAt">Null while it does not wait.</param>
+/// <param name="Id">The id for pausing and resuming the lane. It is the same on every node.</param>
+/// <param name="Tenant">The tenant as it is sent to the endpoint; "" for none.</param>
+/// <param name="LagSeconds">The age of the oldest undelivered fragment.</param>
+/// <param name="NextAttemptAt">Null unless the lane is waiting to retry.</param>
 public sealed record LaneView(
     string Id, string Node, string Destination, string Endpoint, string Tenant, int Partition, string State,
     bool IsPaused, long BacklogFragments, long BacklogBytes, double LagSeconds, int InFlightFragments,
     double BytesPerSecond, string LastError, DateTimeOffset? NextAttemptAt)
 {
-    /// <summary>Entries that the endpoint refused for good, which are dead letters now: since the node began with the
-    /// lane.</summary>
+    /// <summary>Entries that the endpoint has permanently rejected since the node opened the lane. They are dead
+    /// letters now.</summary>
     public long RefusedEntries { get; init; }
 
-    /// <summary>Of these, in the last five minutes.</summary>
+    /// <summary>The part of <see cref="RefusedEntries"/> from the last five minutes.</summary>
     public long RefusedLately { get; init; }
 
     /// <inheritdoc cref="LaneStates.Parse"/>
@@ -79,10 +80,11 @@ public sealed record LaneView(
     /// <summary>The error is a writer's, so the endpoint is configured there and not on the lane's node.</summary>
     internal bool IsWriterError { get; init; }
 
-    /// <summary>Until the endpoint, which let nobody read, is asked again what it has stored; 0: it is asked.</summary>
+    /// <summary>Seconds until lookups resume at an endpoint that has denied read access; 0 if lookups are
+    /// enabled.</summary>
     public double LookupsOffForSeconds { get; init; }
 
-    /// <summary>The first source components that have stopped reading because its backlog is full.</summary>
+    /// <summary>The first few source components that have stopped reading because the lane's backlog is full.</summary>
     public IReadOnlyList<string> BlockedSources { get; init; } = [];
 
     /// <summary>Entries that <c>drop_oldest</c> has dropped since the lane was last empty.</summary>
@@ -97,28 +99,31 @@ public sealed record LaneView(
     /// <summary>The services that wait in its side lanes. Null from a node of 0.5.0.</summary>
     public IReadOnlyList<StormView>? Storms { get; init; }
 
-    /// <summary>Of a delayed lane without side lanes; otherwise "".</summary>
+    /// <summary>The service with the highest rate, if the lane is delayed and has no side lanes; otherwise
+    /// "".</summary>
     internal string LargestService { get; init; } = "";
 
-    /// <summary>As the spool of its node has it.</summary>
+    /// <summary>The lane's key in the spool of its node.</summary>
     internal LaneKey Key { get; init; }
 }
 
 /// <summary>The heavy streams of one service in a lane.</summary>
-/// <param name="BacklogBytes">Compressed, like the rate. The lane's figures include both.</param>
+/// <param name="BacklogBytes">Compressed bytes, as is the rate. The lane's own figures include both.</param>
 /// <param name="Selector">Matches the streams; "" if it would be too long.</param>
 public sealed record StormView(string Service, int Streams, long BacklogBytes, long BytesPerSecond, string Selector)
 {
     /// <summary>False if an outage or a first read has caused the backlog. Null from a node of 0.6.0.</summary>
     public bool? IsRise { get; init; }
 
-    /// <summary>Until all side lanes of the lane have caught up. Only its largest service has an estimate.</summary>
+    /// <summary>Estimated time until all side lanes of the lane have caught up. Only the lane's largest service has an
+    /// estimate.</summary>
     public long? SecondsLeft { get; init; }
 
     /// <summary>Null after the view was read from JSON.</summary>
     internal Protocol.Cluster.StormState? State { get; init; }
 
-    /// <summary>As <see cref="IsRise"/>, with a verdict for every node. False after it was read from JSON.</summary>
+    /// <summary>Like <see cref="IsRise"/>, but estimated for older nodes. False after the view was read from
+    /// JSON.</summary>
     internal bool IsStorm { get; init; }
 
     /// <param name="isFlowing">The lane is neither paused nor failing. Nodes of 0.6.0 report every backlog in a side
@@ -138,30 +143,31 @@ public sealed record TenantView(
     double BytesPerSecond, string LastError);
 
 /// <param name="IsDefined">Whether a writer knows its endpoints; until one does, fragments wait.</param>
-/// <param name="WaitingFragments">In spools, shards and lanes.</param>
-/// <param name="WaitingBytes">Compressed, in spools and lanes.</param>
+/// <param name="WaitingFragments">Fragments in spools, shards and lanes.</param>
+/// <param name="WaitingBytes">Compressed bytes in spools and lanes.</param>
 public sealed record DestinationView(
     string Id, bool IsDefined, IReadOnlyList<string> Endpoints, IReadOnlyList<string> DefinedBy,
     IReadOnlyList<string> NamedBy, long WaitingFragments, long WaitingBytes, double LagSeconds)
 {
-    /// <summary>That the broker keeps; those of spools are their nodes'. Null: nobody has counted them.</summary>
+    /// <summary>The number of dead letters in the broker, excluding those in the nodes' spools. Null if no node has
+    /// counted them.</summary>
     public long? BrokerDeadLetters { get; init; }
 
     /// <summary>Entries that endpoints refused in the last five minutes.</summary>
     public long RefusedLately { get; init; }
 }
 
-/// <param name="Kept">In spools and by the broker.</param>
+/// <param name="Kept">The number of dead letters in spools and in the broker.</param>
 /// <param name="RefusedLately">Entries that endpoints refused in the last five minutes.</param>
 public sealed record DeadLettersView(long Kept, long RefusedLately);
 
 /// <param name="Nodes">Brokers that members are connected to.</param>
-/// <param name="Alarms">Why brokers take nothing.</param>
+/// <param name="Alarms">The reasons why brokers block publishing.</param>
 /// <param name="Disconnected">Members without a connection.</param>
 public sealed record BrokerView(
     IReadOnlyList<string> Nodes, IReadOnlyList<string> Alarms, IReadOnlyList<string> Disconnected)
 {
-    /// <summary>Nodes that cannot reach a broker, or whose messages it does not take.</summary>
+    /// <summary>Nodes that cannot reach a broker, or whose messages the broker does not accept.</summary>
     public IReadOnlyList<BrokerTroubleView> Troubles { get; init; } = [];
 }
 

@@ -4,44 +4,45 @@ using Weir.Routing.Delivery.Ledger;
 namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>An enrolled host in the inventory.</summary>
-/// <param name="LastSeen">Null when it has never reported.</param>
-/// <param name="BacklogBytes">Compressed, at its last report.</param>
+/// <param name="LastSeen">Null if the host has never reported.</param>
+/// <param name="BacklogBytes">The compressed size of the backlog at the host's last report.</param>
 internal sealed record InventoryHost(
     string Id, string Name, HostStatus Status, DateTimeOffset? LastSeen, long BacklogBytes)
 {
-    /// <summary>Lines may be lost: it is missing or unknown, stopped with undelivered data, or cannot start.
-    /// </summary>
+    /// <summary>Whether lines may be lost: the host is missing, is behind an unreachable writer, has stopped with
+    /// undelivered data, or cannot start.</summary>
     public bool IsProblem => Status == HostStatus.Missing || LostWriter is not null
         || (Status == HostStatus.Stopped && HasUndeliveredData) || CannotStart;
 
-    /// <summary>The error in its configuration; null if none is known.</summary>
+    /// <summary>The configuration error that prevents the host's start; null if none is known.</summary>
     public string? StartError { get; init; }
 
     public bool CannotStart => StartError is not null && Status is HostStatus.Stopped or HostStatus.Missing;
 
-    /// <summary>The name of the unreachable writer because of which its status is unknown; otherwise null.</summary>
+    /// <summary>The name of the unreachable writer that makes the host's status unknown; otherwise null.</summary>
     public string? LostWriter { get; init; }
 
     public bool HasUndeliveredData => BacklogBytes > 0 || Remainder is not null;
 
-    /// <summary>Null unless it has departed, and left more than its backlog.</summary>
+    /// <summary>The undelivered data other than the backlog that a departed host left behind; otherwise null.</summary>
     public HostRemainder? Remainder { get; init; }
 
-    /// <summary>The <see cref="LostWriter"/> is a copy of this one, and is named by its address.</summary>
+    /// <summary>Whether <see cref="LostWriter"/> is a copy of this writer. It is then named by its address.</summary>
     public bool IsBehindCopy { get; init; }
 
-    /// <summary>No writer saw it go, so it may have been seen later, and with a larger backlog.</summary>
+    /// <summary>Whether no writer saw the host depart, so that it may have run later than recorded, and with a larger
+    /// backlog.</summary>
     public bool IsLowerBound { get; init; }
 
     public bool IsWriter { get; init; }
 
-    /// <summary>Null if its release does not say.</summary>
+    /// <summary>Whether the node has an embedded store. Null if its release does not report that.</summary>
     public bool? HasStore { get; init; }
 
-    /// <summary>The services that it ran when it went; null if they are unknown.</summary>
+    /// <summary>The services that the node ran when it departed; null if they are unknown.</summary>
     public ServiceDigest? Services { get; init; }
 
-    /// <summary>Those that it may send for; empty for all.</summary>
+    /// <summary>The tenants that the host may send for; empty for all tenants.</summary>
     public IReadOnlyList<string> Tenants { get; init; } = [];
 }
 
@@ -49,7 +50,7 @@ internal sealed record InventoryHost(
 internal sealed record DepartedLedger(InventoryHost Host, LedgerSummary Summary);
 
 /// <summary>A host that is gone, and was the last to watch the workloads of a Kubernetes cluster.</summary>
-/// <param name="HasDied">It did not say goodbye.</param>
+/// <param name="HasDied">Whether the host disappeared without a goodbye.</param>
 internal sealed record LostWatcher(string Id, string Name, DateTimeOffset LastSeen, bool HasDied);
 
 /// <summary>The durable list of hosts, which outlasts what <see cref="Members"/> has in memory.</summary>
@@ -65,7 +66,7 @@ internal interface IHostInventory
 
     bool IsRetired(string id);
 
-    /// <summary>Whether a writer that should be running is not heard, or has only just returned.</summary>
+    /// <summary>Whether a writer that should be running is not reporting, or has only just returned.</summary>
     bool IsUnreachable(string writer);
 
     /// <returns>Null unless the node is a writer.</returns>
@@ -77,7 +78,7 @@ internal interface IHostInventory
     /// <summary>The nodes that are not running, and may have read lines since the given time.</summary>
     IEnumerable<InventoryHost> ListDeparted(DateTimeOffset since) => [];
 
-    /// <summary>A node has appeared, said goodbye or gone silent. Not under a lock.</summary>
-    /// <param name="last">Its last goodbye; null: only its last state tells.</param>
+    /// <summary>Records that a node has appeared, said goodbye or gone silent. Called outside any lock.</summary>
+    /// <param name="last">The node's final goodbye. If null, only its last state is used.</param>
     void Record(Member member, Goodbye? last = null);
 }

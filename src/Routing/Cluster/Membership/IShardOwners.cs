@@ -4,19 +4,19 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>A shard that this node owns.</summary>
-/// <param name="Ready">Fragments in its queue that nobody has in hand.</param>
-/// <param name="Unacknowledged">Fragments in this node's hand.</param>
-/// <param name="OldestAge">Of what is in hand; zero when nothing is.</param>
+/// <param name="Ready">Fragments in the shard's queue that no node has received yet.</param>
+/// <param name="Unacknowledged">Fragments that this node has received and not acknowledged.</param>
+/// <param name="OldestAge">The age of the oldest unacknowledged fragment; zero if there is none.</param>
 public sealed record OwnedShard(
     string Destination, int Shard, long Ready, long Unacknowledged, TimeSpan OldestAge, DateTimeOffset OwnedSince,
     int ParkedLanes)
 {
-    /// <summary>Dead letters of the whole destination, as the owner of its first shard counts them; else
-    /// null.</summary>
+    /// <summary>The number of dead letters of the whole destination. Only the owner of its first shard counts them;
+    /// null otherwise.</summary>
     public long? DeadLetters { get; init; }
 }
 
-/// <summary>The shards of this node, as operators see and steer them.</summary>
+/// <summary>Lets operators inspect and control the shards of this node.</summary>
 public interface IShardOwners
 {
     IReadOnlyList<OwnedShard> Owned { get; }
@@ -24,17 +24,17 @@ public interface IShardOwners
     /// <summary>The lanes within the shards.</summary>
     IReadOnlyList<LaneStatus> Lanes { get; }
 
-    /// <summary>Removes what is parked for a lane whose endpoint is not configured, for good, and counts it as dropped.
-    /// Cancelled, it leaves the rest.</summary>
-    /// <param name="lane">As <see cref="LanePauses.IdOf(in Ports.LaneKey)"/> names it.</param>
-    /// <returns>Entries.</returns>
+    /// <summary>Permanently removes the parked data of a lane whose endpoint is not configured, and counts it as
+    /// dropped. If it is cancelled, the remaining data stays.</summary>
+    /// <param name="lane">The lane's id, from <see cref="LanePauses.IdOf(in Ports.LaneKey)"/>.</param>
+    /// <returns>The number of discarded entries.</returns>
     ValueTask<long> DiscardAsync(string lane, CancellationToken cancel);
 
-    /// <summary>Looks for how many shards of each destination the broker holds nothing: neither in their queues, nor
-    /// parked, nor in hand.</summary>
+    /// <summary>Counts, for each destination, the shards for which the broker holds no queued, parked or unacknowledged
+    /// data.</summary>
     ValueTask<IReadOnlyDictionary<string, int>> CountEmptyAsync(CancellationToken cancel);
 
     /// <summary>Gives back every shard that another live writer should own.</summary>
-    /// <returns>How many.</returns>
+    /// <returns>The number of shards that were given back.</returns>
     int Rebalance();
 }

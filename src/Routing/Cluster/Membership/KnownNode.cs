@@ -4,27 +4,27 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>What <see cref="Members"/> keeps of one node.</summary>
+/// <summary>The entry that <see cref="Members"/> keeps for one node.</summary>
 internal sealed class KnownNode(
     string id, long startedAtMs, NodeState state, int bytes, long seenAt, DateTimeOffset lastSeen)
 {
     public string Id => id;
 
-    /// <summary>Of the id: the same on every node.</summary>
+    /// <summary>A hash of the id, which is the same on every node.</summary>
     public ulong Hash { get; } = Members.Mix(Crc32C.Of(Encoding.UTF8.GetBytes(id)));
 
     public long StartedAtMs => startedAtMs;
 
     public NodeState State { get; private set; } = state;
 
-    /// <summary>Destinations that it gives endpoints to, in ordinal order.</summary>
+    /// <summary>The destinations for which the node has endpoints, in ordinal order.</summary>
     public string[] Defined { get; } =
     [
         .. state.Destinations.Where(one => one.Endpoints.Count > 0).Select(one => one.Id)
             .Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>Lanes that agents should send nothing for; usually none.</summary>
+    /// <summary>The lanes for which agents should stop sending; usually none.</summary>
     public LaneState[] HoldingBack { get; } = [.. state.Lanes.Where(lane => lane.HoldsBack)];
 
     public int Bytes => bytes;
@@ -35,7 +35,7 @@ internal sealed class KnownNode(
 
     public DateTimeOffset LastSeen { get; private set; } = lastSeen;
 
-    /// <summary>Its link stands, so its silence means nothing.</summary>
+    /// <summary>Whether the node's link is open. While it is, silence does not mean that the node is down.</summary>
     public bool IsLinked { get; set; }
 
     public bool HasLeft { get; set; }
@@ -45,17 +45,19 @@ internal sealed class KnownNode(
 
     public bool IsGone { get; set; }
 
-    /// <summary>It went silent when this node heard nobody.</summary>
+    /// <summary>Whether the node went silent while this node was cut off from it, so that its condition is
+    /// unknown.</summary>
     public bool IsUnheard { get; set; }
 
-    /// <summary>The writer through which it was heard, if the link to that one has broken; otherwise "".</summary>
+    /// <summary>The id of the writer through which the node reported, if the link to that writer has broken; otherwise
+    /// "".</summary>
     public string LostWriter { get; set; } = "";
 
     public bool IsBehindLostWriter => IsUnheard && LostWriter.Length > 0;
 
     public bool IsHere => !HasLeft && !IsGone;
 
-    /// <summary>Its silence begins now.</summary>
+    /// <summary>Marks the link as closed. The node counts as seen until now, and as silent from now on.</summary>
     public void Unlink(TimeProvider time)
     {
         if (!IsLinked) return;

@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>What this node knows of all nodes, itself included. Any thread.</summary>
+/// <summary>The latest state of every node that this node knows, including itself. Thread-safe.</summary>
 public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time) : ILiveWriters, IWorkSharing
 {
     private readonly MembershipEvents _events = new(events);
@@ -19,14 +19,14 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private readonly ChangeSignal _writersChanged = new();
     private long _stateBytes;
     private int _shardCount; // of this node
-    private long _deafAt; // when this node last had nobody to hear from; 0: never
+    private long _deafAt; // when this node last had broker trouble; 0 for never
     private long _expiredAt = time.GetTimestamp();
 
-    /// <summary>A managed host has appeared, or reports another revision. Under the lock.</summary>
+    /// <summary>Raised under the lock when a managed host appears or reports another revision.</summary>
     internal event Action? ManagedHostChanged;
 
-    /// <summary>A node is there for as long as its link is, and speaks only when something has changed. Otherwise it
-    /// is there for as long as it speaks.</summary>
+    /// <summary>If true, a node is present while its link is open, and reports only changes. If false, a node is
+    /// present as long as it keeps reporting.</summary>
     internal bool AreLinked { get; init; }
 
     /// <summary>Null unless this node is a writer of a fleet without a broker.</summary>
@@ -38,7 +38,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
 
     public IReadOnlyList<string> WritersOf(string destination) => [.. Volatile.Read(ref _writersOf)[destination]];
 
-    /// <summary>In the order of their ids, with those that went lately.</summary>
+    /// <summary>All nodes in the order of their ids, including those that departed recently.</summary>
     public IReadOnlyList<Member> All
     {
         get
@@ -52,7 +52,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
 
     public NodeNames Names => new(All.Select(member => (member.Id, member.State.Name, member.IsLive)));
 
-    /// <summary>There is another node, or there may be one: this one hears nobody.</summary>
+    /// <summary>Whether another node is present, or may be present while this node is cut off.</summary>
     public bool HasOthers
     {
         get
@@ -68,7 +68,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
 
     internal DateTimeOffset Now => time.GetUtcNow();
 
-    /// <summary>A host hears of the hosts with which it shares work, but may ask only itself.</summary>
+    /// <summary>Whether this node may send requests to a node. A host knows the hosts that share its work, but may ask
+    /// only itself.</summary>
     internal bool CanAsk(string id) => !AreLinked || id == self.Id || self.Roles.Contains(NodeSelf.Writer);
 
     public Member? Find(string id)
@@ -116,7 +117,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     }
 
     /// <inheritdoc/>
-    /// <remarks>By rendezvous hashing. A node that went silent while this one hears nobody keeps its part.</remarks>
+    /// <remarks>Uses rendezvous hashing. A node that went silent while this node is cut off keeps its share.</remarks>
     public bool IsOurs(string component, ulong work)
     {
         var (best, most) = ("", 0UL);
@@ -134,9 +135,9 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         return best.Length == 0 || best == self.Id;
     }
 
-    /// <summary>Takes over what a node says of itself.</summary>
-    /// <param name="bytes">Of the message.</param>
-    /// <returns>True when it was not here before: it does not know us either.</returns>
+    /// <summary>Stores the state that a node has reported.</summary>
+    /// <param name="bytes">The size of the message.</param>
+    /// <returns>True if the node is new or has restarted, and so does not know this node yet.</returns>
     public bool Take(NodeMessage message, int bytes)
     {
         var state = message.State;
@@ -145,8 +146,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         {
             _known.TryGetValue(message.From, out var known);
             var run = (message.StartedAtMs, state.Sequence);
-            // An older run may have had a clock that was ahead: once it is gone, what it said counts no more.
-            // Of linked nodes, a writer has sorted out what is old.
+            // Ignore older states only while the node is present: an earlier run's clock may have been ahead. For
+            // linked nodes, a writer has already filtered them out.
             if (known is { IsHere: true } && !AreLinked
                 && run.CompareTo((known.StartedAtMs, known.State.Sequence)) <= 0)
                 return false;
@@ -169,11 +170,11 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         return isNew;
     }
 
-    /// <summary>Says in the place of a node that the link to it has broken.</summary>
+    /// <summary>Creates a goodbye on behalf of a node whose link has broken.</summary>
     internal static NodeMessage LossOf(string node, long startedAtMs, string writer = "") =>
         new() { From = node, StartedAtMs = startedAtMs, Goodbye = new Goodbye { IsLost = true, LostWriter = writer } };
 
-    /// <summary>A node said goodbye, or its link has broken.</summary>
+    /// <summary>Handles a node's goodbye, or the loss of its link.</summary>
     public void Leave(NodeMessage message)
     {
         var last = message.Goodbye is { HasBacklogBytes: true } ? message.Goodbye : null;
@@ -214,15 +215,15 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             if (_known.TryGetValue(id, out var known) && known is { IsGone: true, HasLeft: false }) Forget(known);
     }
 
-    /// <summary>Gives up nodes that were silent for too long.</summary>
-    /// <returns>How long until the next one may be.</returns>
+    /// <summary>Marks nodes as gone that have been silent for too long.</summary>
+    /// <returns>The time until the next node can expire.</returns>
     public TimeSpan Expire()
     {
         var next = MembershipLimits.GoneAfter;
         List<KnownNode> gone = [];
         lock (_gate)
         {
-            // Stopped or starved itself, this node cannot tell who else was silent: what they said is still on its way.
+            // If this node was itself suspended or starved, it cannot tell who was silent: reports may still be queued.
             var wasAway = time.GetElapsedTime(_expiredAt) >= MembershipLimits.GoneAfter;
             _expiredAt = time.GetTimestamp();
             if (wasAway) return MembershipLimits.PublishEvery;
@@ -234,7 +235,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
                 var isHidden = IsDeaf || Inventory?.IsUnreachable(known.LostWriter) == true;
                 if ((known.IsHere && silent >= MembershipLimits.GoneAfter) || (known.IsUnheard && !isHidden))
                 {
-                    // For the shards it counts as gone at once: another writer may be heard who takes them.
+                    // For shards it counts as gone at once, because another writer may be available to take them.
                     known.IsGone = true;
                     known.IsUnheard = isHidden;
                     if (!known.IsUnheard) gone.Add(known);
@@ -275,12 +276,13 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         return false;
     }
 
-    /// <summary>With another number of shards a writer would look for them elsewhere; 0 is none.</summary>
+    /// <summary>Whether a node can own shards. Its shard count must match this node's, unless either is 0.</summary>
     private bool TakesShards(KnownNode known) => known.IsHere && !known.State.IsDraining
         && known.IsWriter
         && (known.State.ShardCount == _shardCount || known.State.ShardCount == 0 || _shardCount == 0);
 
-    /// <summary>Nobody can be heard, or could be until some moments ago.</summary>
+    /// <summary>Whether this node cannot receive reports because of broker trouble, or has only just
+    /// recovered.</summary>
     private bool IsDeaf => _deafAt != 0 && time.GetElapsedTime(_deafAt) < MembershipLimits.HeardAgainWithin;
 
     private void Record(string id, Goodbye? last = null)
@@ -288,8 +290,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         if (Inventory is { } inventory && Find(id) is { } node) inventory.Record(node, last);
     }
 
-    /// <summary>A writer that loses all nodes at once is probably cut off itself, and its hosts use another one.
-    /// </summary>
+    /// <summary>Detects a writer that loses all nodes at once. It is probably cut off itself, and its hosts use another
+    /// writer.</summary>
     private void NoteIsolation()
     {
         if (Inventory is null || _known.Values.Any(known => known.IsLinked && known.Id != self.Id)) return;
@@ -309,7 +311,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         if (state.Broker is { TroubledSinceMs: not 0 }) _deafAt = time.GetTimestamp();
     }
 
-    /// <summary>Under the gate. Those that went first make room.</summary>
+    /// <summary>Makes room for a state by forgetting the nodes that departed first. Call it under the lock.</summary>
     private bool HasRoom(KnownNode? known, int bytes)
     {
         if (bytes > MembershipLimits.StateBytesMax)
@@ -342,7 +344,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         _stateBytes -= known.Bytes;
     }
 
-    /// <summary>Linked hosts come and go in thousands, and decide nothing: <see cref="Expire"/> counts them.</summary>
+    /// <summary>Recounts, except for linked hosts: they change in thousands and own no shards, so <see cref="Expire"/>
+    /// counts them.</summary>
     private void RecountFor(KnownNode changed)
     {
         if (!AreLinked || changed.IsWriter || changed.Id == self.Id) Recount();

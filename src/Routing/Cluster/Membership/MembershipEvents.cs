@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>What happens between nodes.</summary>
+/// <summary>Metrics and log messages about cluster membership and messages between nodes.</summary>
 internal sealed class MembershipEvents(NodeEvents node)
 {
     private readonly MetricFamily _nodeMessagesSkipped = node.Metrics.Counter(
@@ -15,12 +15,13 @@ internal sealed class MembershipEvents(NodeEvents node)
     private readonly Metric _liveWriters =
         node.Metrics.Gauge("weir_cluster_writers", "Live writers that can own shards.").With();
 
-    /// <summary>A message was not what it should be; nothing else is lost by that.</summary>
-    /// <param name="reason">A word for the metric.</param>
+    /// <summary>Counts a message that was skipped, for example because it was malformed or late. Nothing else is
+    /// lost.</summary>
+    /// <param name="reason">The value of the metric's <c>reason</c> label.</param>
     public void NodeMessageSkipped(string reason, string detail)
     {
         var counted = _nodeMessagesSkipped.With(reason);
-        // Said once for each reason; the counter tells the rest.
+        // Log only the first occurrence of each reason. The counter shows the rest.
         if (counted.Value == 0)
         {
             node.Log.Write(LogSeverity.Warn, "cluster", "a message from a node was skipped",

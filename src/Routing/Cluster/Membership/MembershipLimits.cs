@@ -1,29 +1,29 @@
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>Times and sizes of what nodes tell each other. All nodes have the same.</summary>
+/// <summary>Timeouts and size limits of the messages between nodes. They are the same on all nodes.</summary>
 public static class MembershipLimits
 {
-    /// <summary>A node says how it is at least this often.</summary>
+    /// <summary>A node publishes its state at least this often.</summary>
     public static readonly TimeSpan PublishEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>The same for a member of a cluster that knows no other: who comes is told at once. Shorter than
-    /// <see cref="GoneAfter"/>, for it may be heard by nodes that it does not hear.</summary>
+    /// <summary>The publishing interval of a cluster member that knows no other node; a new node gets its state at
+    /// once. It is shorter than <see cref="GoneAfter"/>, because nodes that it cannot hear may still hear it.</summary>
     public static readonly TimeSpan PublishUnheardEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>The same for a node without a cluster, so that its rates are those of the last seconds.</summary>
+    /// <summary>The publishing interval of a standalone node, which keeps its rates up to date.</summary>
     public static readonly TimeSpan PublishAloneEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>And not more often than this, whatever changes.</summary>
+    /// <summary>The minimum time between two published states, whatever changes.</summary>
     public static readonly TimeSpan PublishGapMin = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Silent for this long, a node is shown as late: one state and a half is missing.</summary>
+    /// <summary>A node that is silent for this long, one and a half intervals, is shown as late.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(3);
 
-    /// <summary>Silent for this long, a node is gone: its shards go to others.</summary>
+    /// <summary>A node that is silent for this long is gone, and its shards move to other nodes.</summary>
     public static readonly TimeSpan GoneAfter = TimeSpan.FromSeconds(6);
 
-    /// <summary>How long after its broker is back a node takes the silence of others for theirs: they connect again in
-    /// their own time.</summary>
+    /// <summary>How long other nodes get to reconnect, after the broker has recovered or a writer has started or
+    /// returned, before their silence counts against them.</summary>
     public static readonly TimeSpan HeardAgainWithin = TimeSpan.FromSeconds(15);
 
     /// <summary>Links that break at the same moment time out within this time of each other.</summary>
@@ -35,36 +35,38 @@ public static class MembershipLimits
     /// <summary>How long a node waits for the answer of another one.</summary>
     public static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
 
-    /// <summary>Nodes, those that are gone included. Further ones are not taken up, and counted.</summary>
+    /// <summary>The maximum number of nodes, including departed ones. States of further nodes are skipped and
+    /// counted.</summary>
     public const int MembersMax = 1024;
 
-    /// <summary>Bytes of the states of all nodes, as they came.</summary>
+    /// <summary>The maximum total size of the encoded states of all nodes.</summary>
     public const long StatesBytesMax = 64L << 20;
 
-    /// <summary>The same two where nodes report to writers, and hosts hear nothing of each other.</summary>
+    /// <summary>Replaces <see cref="MembersMax"/> in a fleet whose nodes report to writers, where hosts do not receive
+    /// each other's states.</summary>
     internal const int LinkedMembersMax = 250_000;
 
     /// <inheritdoc cref="LinkedMembersMax"/>
     internal const long LinkedStatesBytesMax = 512L << 20;
 
-    /// <summary>Bytes of one state; a node leaves out lanes so that its own stays far below.</summary>
+    /// <summary>The maximum size of one state. A node omits lanes to stay far below it.</summary>
     public const int StateBytesMax = 512 << 10;
 
-    /// <summary>Bytes of any message.</summary>
+    /// <summary>The maximum size of any message between nodes.</summary>
     public const int MessageBytesMax = 8 << 20;
 
-    /// <summary>Characters of a node's id.</summary>
+    /// <summary>The maximum length of a node's id.</summary>
     public const int IdLengthMax = 128;
 
-    /// <summary>Lanes in a state: those with the largest backlogs.</summary>
+    /// <summary>The maximum number of lanes in a state. Those with the largest backlogs are kept.</summary>
     public const int LanesMax = 500;
 
-    /// <summary>Unhealthy components that a state names.</summary>
+    /// <summary>The maximum number of unhealthy components that a state names.</summary>
     public const int UnhealthyMax = 20;
 
-    /// <summary>Faults in a state, the worst first.</summary>
+    /// <summary>The maximum number of faults in a state. The worst are kept.</summary>
     internal const int FaultsMax = 50;
 
-    /// <summary>Characters of an error in a state.</summary>
+    /// <summary>The maximum length of an error text in a state.</summary>
     public const int ErrorLengthMax = 300;
 }

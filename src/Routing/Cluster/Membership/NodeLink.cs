@@ -6,14 +6,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>Sends messages to nodes, and checks those that come.</summary>
-/// <remarks>What a node says to itself never leaves the process: a single node, and one that is cut off, answers for
-/// itself by the same code.</remarks>
-/// <param name="wire">Between the nodes of a cluster; null: there is one node.</param>
+/// <summary>Sends messages to nodes, and validates the messages that arrive.</summary>
+/// <remarks>A node's messages to itself never leave the process, so a standalone or cut-off node answers for itself
+/// with the same code.</remarks>
+/// <param name="wire">The transport between the nodes of a cluster. Null on a standalone node.</param>
 public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents events, TimeProvider time)
 {
     private readonly MembershipEvents _events = new(events);
-    /// <summary>Messages to itself that wait; more are lost, as on any other way.</summary>
+    /// <summary>The maximum number of queued messages from the node to itself. Further ones are dropped, as on any
+    /// other transport.</summary>
     private const int OwnMax = 1024;
 
     private static readonly long StartedAtMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
@@ -24,20 +25,20 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
         new BoundedChannelOptions(OwnMax)
         {
             SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite,
-            AllowSynchronousContinuations = true, // the reader does not wait: no other thread is woken for it
+            AllowSynchronousContinuations = true, // the reader never blocks, so no other thread is woken
         });
     private long _twinHeardAt; // 0: never
 
     public NodeSelf Self => self;
 
-    /// <summary>Another node with this node's id was heard lately.</summary>
+    /// <summary>Whether another node with this node's id has reported recently.</summary>
     public bool HasTwin => Volatile.Read(ref _twinHeardAt) is var at and not 0
         && time.GetElapsedTime(at) < MembershipLimits.GoneAfter;
 
-    /// <summary>There is no other node to tell or to hear.</summary>
+    /// <summary>Whether the node is standalone, and so has no transport to other nodes.</summary>
     public bool IsAlone => wire is null;
 
-    /// <summary>Fills in the head of a message.</summary>
+    /// <summary>Fills in the sender fields of a message.</summary>
     public NodeMessage Sign(NodeMessage message)
     {
         message.From = self.Id;
@@ -46,9 +47,9 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
         return message;
     }
 
-    /// <param name="node">Id of the receiver; null for all, this one included.</param>
-    /// <param name="message">Its body; the head is filled in here.</param>
-    /// <returns>False when it surely does not arrive.</returns>
+    /// <param name="node">The id of the recipient; null for all nodes, including this one.</param>
+    /// <param name="message">The message. This method fills in its sender fields.</param>
+    /// <returns>False if the message will certainly not arrive.</returns>
     public async ValueTask<bool> SendAsync(string? node, NodeMessage message, CancellationToken cancel)
     {
         var bytes = Sign(message).ToByteArray();
@@ -59,8 +60,8 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
         return await wire.SendAsync(node, bytes, cancel);
     }
 
-    /// <summary>Hands on what this node says to itself, until cancelled.</summary>
-    /// <param name="handle">Takes the message and its size; does not wait.</param>
+    /// <summary>Passes this node's messages to itself to <paramref name="handle"/>, until it is cancelled.</summary>
+    /// <param name="handle">Receives each message and its size. Must not block.</param>
     public async Task ReceiveOwnAsync(Action<NodeMessage, int> handle, CancellationToken cancel)
     {
         while (await _own.Reader.WaitToReadAsync(cancel))
@@ -70,8 +71,9 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
         }
     }
 
-    /// <summary>Hands on what other nodes say, until cancelled; returns at once where there are none.</summary>
-    /// <param name="handle">Takes the message and its size; does not wait.</param>
+    /// <summary>Passes the messages of other nodes to <paramref name="handle"/>, until it is cancelled. Returns at once
+    /// on a standalone node.</summary>
+    /// <param name="handle">Receives each message and its size. Must not block.</param>
     public async Task ReceiveAsync(Action<NodeMessage, int> handle, CancellationToken cancel)
     {
         while (wire is not null)
@@ -87,7 +89,7 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
         }
     }
 
-    /// <returns>Null when it is not what it should be; counted.</returns>
+    /// <returns>Null if the message is too large or malformed. It is then counted as skipped.</returns>
     private NodeMessage? Read(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length > MembershipLimits.MessageBytesMax)

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>What people call nodes: the name, and the id behind it where the name alone means several.</summary>
+/// <summary>The display names of nodes: the plain name, or <c>name@id</c> if several nodes share the name.</summary>
 public sealed class NodeNames
 {
     private readonly (string Id, string Name, bool IsLive)[] _nodes;
@@ -11,7 +11,7 @@ public sealed class NodeNames
         _nodes = [.. nodes];
         foreach (var alike in _nodes.GroupBy(node => node.Name, StringComparer.Ordinal))
         {
-            // One that is gone takes the name from nobody: a host whose storage was wiped has a new id.
+            // A departed node does not make the name ambiguous: a host whose storage was wiped has a new id.
             var living = alike.Where(node => node.IsLive).ToArray();
             var unique = alike.Count() == 1 ? alike.First().Id : living.Length == 1 ? living[0].Id : null;
             foreach (var (id, name, _) in alike)
@@ -19,11 +19,11 @@ public sealed class NodeNames
         }
     }
 
-    /// <returns>The id itself where the node is not known.</returns>
+    /// <returns>The node's display name, or the id itself if the node is unknown.</returns>
     public string Of(string id) => _shown.GetValueOrDefault(id, id);
 
-    /// <summary>Live nodes that are meant by an id, or by a name as it is shown or as it stands alone.</summary>
-    /// <returns>Ids; several where the name means several.</returns>
+    /// <summary>Finds the live nodes that match an id, a display name or a plain name.</summary>
+    /// <returns>Their ids. There are several if the name is ambiguous.</returns>
     public IReadOnlyList<string> Find(string text)
     {
         var live = _nodes.Where(node => node.IsLive).ToArray();

@@ -6,10 +6,10 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>What came of a request to a node.</summary>
-/// <param name="Error">Why there is no result, for people; "" where there is one. In every release, a node puts its
-/// own name into the errors that it sends.</param>
-/// <param name="Json">The result, UTF-8.</param>
+/// <summary>The result of a request to a node.</summary>
+/// <param name="Error">A readable error message; "" on success. In every release, a node puts its own name into the
+/// errors that it sends.</param>
+/// <param name="Json">The result as UTF-8 JSON.</param>
 public readonly record struct NodeAnswer(string Error, ReadOnlyMemory<byte> Json)
 {
     public bool IsError => Error.Length > 0;
@@ -22,22 +22,22 @@ public readonly record struct NodeAnswer(string Error, ReadOnlyMemory<byte> Json
     internal string DescribeError(string name) => NodeName == name ? Error : $"node {name}: {Error}";
 }
 
-/// <summary>Does what other nodes ask of this one.</summary>
+/// <summary>Answers the requests of other nodes to this node.</summary>
 public interface INodeService
 {
-    /// <summary>One request at a time.</summary>
+    /// <summary>Answers a request. It is called for one request at a time.</summary>
     ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel);
 }
 
-/// <summary>Asks nodes, this one included, and answers them.</summary>
+/// <summary>Sends requests to nodes, including this one, and answers their requests.</summary>
 public sealed class NodeRequests(
     NodeLink link, INodeService service, Members members, NodeEvents events, TimeProvider time, Random random)
 {
     private readonly MembershipEvents _events = new(events);
-    /// <summary>Requests of others that wait; more are refused.</summary>
+    /// <summary>The maximum number of queued incoming requests. Further ones are dropped and counted.</summary>
     private const int WaitingMax = 64;
 
-    /// <summary>Requests of this node that are under way.</summary>
+    /// <summary>The maximum number of this node's requests that can be in flight.</summary>
     private const int AskedMax = 1024;
 
     private readonly ConcurrentDictionary<ulong, Asked> _asked = new();
@@ -76,7 +76,8 @@ public sealed class NodeRequests(
         }
     }
 
-    /// <summary>Takes the answer of a node; what nobody waits for any more is skipped.</summary>
+    /// <summary>Completes the request that an answer belongs to. An answer that nobody awaits any more is
+    /// skipped.</summary>
     public void Complete(string from, Answer answer)
     {
         if (_asked.TryGetValue(answer.Id, out var asked) && asked.Node == from)
@@ -87,7 +88,7 @@ public sealed class NodeRequests(
         else _events.NodeMessageSkipped("late_answer", $"from {from}");
     }
 
-    /// <summary>Takes the request of a node; it is answered by <see cref="RunAsync"/>.</summary>
+    /// <summary>Queues a node's request for <see cref="RunAsync"/>, which answers it.</summary>
     public void Take(string from, Request request)
     {
         if (!_waiting.Writer.TryWrite((from, request))) _events.NodeMessageSkipped("too_many_requests", $"from {from}");
@@ -119,7 +120,7 @@ public sealed class NodeRequests(
             return Failed(
                 $"node {link.Self.Name} runs version {link.Self.Version}, which does not support this request");
         var answer = await service.AnswerAsync(request, cancel);
-        // Room for the head of the message.
+        // Leave room for the other fields of the message.
         return answer.Json.Length < MembershipLimits.MessageBytesMax - 1024
             ? answer : Failed($"the response from node {link.Self.Name} is too large: {answer.Json.Length} bytes");
     }

@@ -1,10 +1,11 @@
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>Who this node is, for the life of its process.</summary>
-/// <param name="Id">Made once and kept: tells nodes apart. At most <see cref="MembershipLimits.IdLengthMax"/>.</param>
-/// <param name="Name">Of the host, for people.</param>
-/// <param name="Roles"><see cref="Agent"/>, <see cref="Writer"/>.</param>
-/// <param name="StartedAt">Tells the runs of a node apart.</param>
+/// <summary>The identity of this node, which is fixed for the life of its process.</summary>
+/// <param name="Id">The node's unique, persistent id, of at most <see cref="MembershipLimits.IdLengthMax"/>
+/// characters.</param>
+/// <param name="Name">The display name, usually the host name.</param>
+/// <param name="Roles"><see cref="Agent"/>, <see cref="Writer"/> or both.</param>
+/// <param name="StartedAt">When the process started. It distinguishes the runs of a node.</param>
 public sealed record NodeSelf(
     string Id, string Name, IReadOnlyList<string> Roles, string Version, DateTimeOffset StartedAt)
 {

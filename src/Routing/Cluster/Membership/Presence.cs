@@ -3,10 +3,10 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Membership;
 
-/// <summary>Says how this node is: now and then, and at once when something changed. A node alone has nobody to tell:
-/// it looks at itself when somebody asks.</summary>
-/// <param name="describe">Everything but sequence, name, version, roles, uptime, draining and clock, which are filled
-/// in here.</param>
+/// <summary>Publishes this node's state periodically, and at once after a change. A standalone node has no recipients,
+/// and refreshes its state when it is queried.</summary>
+/// <param name="describe">Builds the state, except for sequence, name, version, roles, uptime, draining and clock,
+/// which this class fills in.</param>
 public sealed class Presence(NodeLink link, Members members, Func<NodeState> describe, TimeProvider time)
 {
     private static readonly TimeSpan GoodbyeWithin = TimeSpan.FromSeconds(1);
@@ -18,18 +18,18 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
     private long _sequence;
     private long _describedAt; // 0: never
     private volatile bool _isDraining;
-    private volatile bool _isOutdated; // the last description
+    private volatile bool _isOutdated; // something has changed since the last description
 
     public bool IsDraining => _isDraining;
 
-    /// <summary>Something that others should know is different now.</summary>
+    /// <summary>Signals that the node's state has changed and should be published.</summary>
     public void Changed()
     {
         _isOutdated = true;
         _changed.Set();
     }
 
-    /// <summary>From now on this node takes no shards; it says so at once.</summary>
+    /// <summary>Marks this node as draining, so that it gets no more shards, and publishes that at once.</summary>
     public void Drain()
     {
         _isDraining = true;
@@ -72,12 +72,12 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         }
     }
 
-    /// <summary>Has <see cref="Members"/> show this node as it is now.</summary>
+    /// <summary>Updates this node's own entry in <see cref="Members"/>, unless it is recent enough.</summary>
     public void Refresh()
     {
         lock (_gate)
         {
-            // With other nodes the loop describes it often enough.
+            // In a cluster, the publishing loop refreshes the state often enough.
             var isRecent = HasOthers || time.GetElapsedTime(_describedAt) < MembershipLimits.PublishGapMin;
             if (_describedAt == 0 || (isRecent && !_isOutdated)) return;
             var message = link.Sign(new NodeMessage { State = Describe() });
@@ -95,7 +95,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         }
     }
 
-    /// <summary>Tells all that this node ends. Best effort.</summary>
+    /// <summary>Sends a goodbye to all nodes. Best effort.</summary>
     public async ValueTask LeaveAsync()
     {
         using var late = new CancellationTokenSource(GoodbyeWithin, time);
@@ -107,7 +107,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         }
         catch (OperationCanceledException)
         {
-            // The others will notice by the silence.
+            // The other nodes will notice that this one has stopped reporting.
         }
     }
 

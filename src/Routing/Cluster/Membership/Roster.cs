@@ -24,8 +24,8 @@ internal sealed class Roster
         Gaps = inventory?.IsLoaded == false ? ["this writer is starting, and does not know its hosts yet"] : [];
     }
 
-    /// <summary>The nodes whose last state this process has: those that run, and those that went within the hour.
-    /// </summary>
+    /// <summary>The nodes whose last state this process has: the running ones, and those that departed within the last
+    /// hour.</summary>
     public IReadOnlyList<Member> Heard { get; }
 
     /// <summary>Why the roster itself is incomplete.</summary>
@@ -61,13 +61,14 @@ internal sealed class Roster
             .OrderBy(node => (node.Name, node.Id)),
     ];
 
-    /// <summary>Those, and the hosts that are rejected or have yet to reconnect since this writer started.</summary>
+    /// <summary>The <see cref="Problems"/>, plus the hosts that are rejected or have not reconnected since this writer
+    /// started.</summary>
     public IEnumerable<InventoryHost> Awaited => _recorded.Values
         .Where(node => !node.IsWriter && node.Status is HostStatus.Unknown or HostStatus.Rejected)
         .UnionBy(Problems, node => node.Id).OrderBy(node => node.Name);
 
-    /// <summary>This writer has just started, and cannot tell yet whether the nodes that it does not hear are missing.
-    /// </summary>
+    /// <summary>Whether this writer has just started, and cannot tell yet whether the nodes that have not reported are
+    /// missing.</summary>
     public bool IsSettling =>
         Gaps.Count > 0 || _recorded.Values.Any(node => node.Status == HostStatus.Unknown && !node.IsProblem);
 
@@ -82,8 +83,8 @@ internal sealed class Roster
     private List<Member> Known => field ??=
         [.. Heard.Where(member => CanAsk(member.Id)).UnionBy(_recorded.Values.Select(Recall), member => member.Id)];
 
-    /// <param name="tenants">Absent hosts that may not send for any of them are left out of <see cref="Nodes"/>. Null
-    /// or empty: all.</param>
+    /// <param name="tenants">Absent hosts that may not send for any of these tenants are left out of
+    /// <see cref="Nodes"/>. Null or empty for all tenants.</param>
     /// <param name="isLimited">The caller may see only those tenants.</param>
     public static Roster Read(Members members, IReadOnlyCollection<string>? tenants = null, bool isLimited = false) =>
         new(members.All, members.Inventory, members.Now)
@@ -97,7 +98,7 @@ internal sealed class Roster
     /// <inheritdoc cref="IHostInventory.FindWriterAddress"/>
     public string? FindWriterAddress(string id) => _inventory?.FindWriterAddress(id);
 
-    /// <summary>Says why an account of undelivered data is partial, with the first names.</summary>
+    /// <summary>Lists the reasons why a report of undelivered data is partial, naming the first absent nodes.</summary>
     public List<string> DescribeBacklogGaps()
     {
         var missed = Absences.Where(absence => absence.HidesBacklog);
@@ -136,7 +137,8 @@ internal sealed class Roster
         IsProblem = _recorded.GetValueOrDefault(member.Id)?.IsProblem == true,
     };
 
-    /// <summary>Stands in for a node that this process has not heard, or not for an hour.</summary>
+    /// <summary>Creates a member from the inventory, for a node that has not reported to this process within the last
+    /// hour.</summary>
     private static Member Recall(InventoryHost node)
     {
         var state = new NodeState
@@ -153,7 +155,8 @@ internal sealed class Roster
         return new Member(node.Id, default, condition, node.LastSeen ?? default, state) { IsRecalled = true };
     }
 
-    /// <summary>For a node that is retired, or whose fleet has no inventory.</summary>
+    /// <summary>Creates an inventory entry for a node that has none, because it is retired or its fleet has no
+    /// inventory.</summary>
     private static InventoryHost Describe(Member member, IHostInventory? inventory)
     {
         var status = member.Condition == MemberCondition.Left ? HostStatus.Stopped : HostStatus.Missing;

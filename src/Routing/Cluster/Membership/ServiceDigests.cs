@@ -8,12 +8,13 @@ namespace Weir.Routing.Cluster.Membership;
 /// <summary>Writes and reads the digest of the services that a node runs.</summary>
 internal static class ServiceDigests
 {
-    /// <summary>2 KiB in each state of the node: about 160 services. A node with more may run any.</summary>
+    /// <summary>The maximum number of names in a digest: 2 KiB in each state, or about 160 services. A node with more
+    /// counts as possibly running any service.</summary>
     public const int NamesMax = 512;
 
     public static uint Hash(string name) => XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name));
 
-    /// <returns>Null if the node has not reported a valid one.</returns>
+    /// <returns>Null if the node has not reported a valid digest.</returns>
     public static ServiceDigest? Find(Member? node)
     {
         try

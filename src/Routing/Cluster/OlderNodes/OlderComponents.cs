@@ -34,8 +34,8 @@ internal static class OlderComponents
         state.Unhealthy.Select((text, i) => ReadText(text, FaultLevel.Error, state.UnhealthySinceMs, i))
             .Concat(state.Degraded.Select((text, i) => ReadText(text, FaultLevel.Warning, state.DegradedSinceMs, i)));
 
-    /// <param name="fault">An unclassified one, whose cause is the whole text.</param>
-    /// <param name="endpoints">Of the component, if it is a destination.</param>
+    /// <param name="fault">An unclassified fault, whose cause is the whole text.</param>
+    /// <param name="endpoints">The component's endpoints, if it is a destination.</param>
     /// <returns>Null if the text only repeats the problem of a spool, lane or shard.</returns>
     public static Fault? Interpret(Fault fault, string component, BrokerState? broker, IEnumerable<string> endpoints)
     {
@@ -77,7 +77,7 @@ internal static class OlderComponents
         };
     }
 
-    /// <param name="text">As <c>id: message</c>.</param>
+    /// <param name="text">A text of the form <c>id: message</c>.</param>
     private static FaultState ReadText(string text, FaultLevel level, IReadOnlyList<long> since, int index)
     {
         var parts = text.Split(": ", 2);

@@ -41,7 +41,7 @@ internal static partial class OlderLanes
     public static bool OmitsLosses(NodeState node) => node.Version is "" or ['0', '.', <= '3', '.', ..];
 
     /// <param name="state">Null if it is unknown.</param>
-    /// <param name="text">A lane's last error, or the trouble that a writer tells a host.</param>
+    /// <param name="text">A lane's last error, or the error that a writer reports to a host.</param>
     public static Fault ReadError(LaneKey lane, LaneState? state, string text)
     {
         var isWithheld = text.EndsWith(AskAWriter, StringComparison.Ordinal);

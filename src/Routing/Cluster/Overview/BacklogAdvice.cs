@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Adds the facts that only the whole cluster knows to a lane's fault: the consequences of its backlog, and
-/// the other endpoints that could take it.</summary>
+/// <summary>Adds facts to a lane's fault that need a view of the whole cluster: the consequences of its backlog, and
+/// the other endpoints that the backlog could move to.</summary>
 internal static class BacklogAdvice
 {
     private const int SourcesMax = 5;
@@ -42,7 +42,8 @@ internal static class BacklogAdvice
             ? fault.With("full_in", (long)seconds) : fault;
     }
 
-    /// <summary>Backlogs in RabbitMQ cannot be moved.</summary>
+    /// <summary>Lists the endpoints that the backlog could move to. There are none with RabbitMQ, whose backlogs cannot
+    /// be moved.</summary>
     private static List<string> ListOtherEndpoints(ClusterFacts facts, LaneView lane) => facts.HasBroker ? [] :
     [
         .. facts.Destinations.Where(one => one.Id == lane.Destination).SelectMany(one => one.Endpoints)

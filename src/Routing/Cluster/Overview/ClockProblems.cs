@@ -4,18 +4,18 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Clocks that were set back, or that differ from those of other nodes: the times of lines are wrong, and
-/// endpoints may refuse them.</summary>
+/// <summary>Finds clocks that were set back or differ from those of other nodes. They give lines wrong timestamps,
+/// which endpoints may reject.</summary>
 internal sealed class ClockProblems : IProblemKind
 {
-    /// <summary>Messages may be on their way for some seconds.</summary>
+    /// <summary>The tolerated difference. It allows for messages that take several seconds to arrive.</summary>
     private static readonly TimeSpan DifferenceMax = TimeSpan.FromSeconds(30);
 
     public IEnumerable<Problem> Find(ClusterFacts facts)
     {
         var different = FindDifferent(facts).ToList();
         var named = different.Select(problem => problem.Node).ToHashSet(StringComparer.Ordinal);
-        // A host's writer tells it of the same difference, also if the writer's clock is the wrong one.
+        // A host's writer reports the same difference to the host, even if it is the writer's clock that is wrong.
         var isWriterWrong = facts.Members.Any(member => member.IsWriter && named.Contains(facts.Names.Of(member.Id)));
         return facts.Faults.Where(one => one.IsOfClock)
             .Where(one => one.Component == "clock" || !(isWriterWrong || named.Contains(facts.Names.Of(one.Node))))
@@ -26,7 +26,7 @@ internal sealed class ClockProblems : IProblemKind
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         $"the clock of {Amount.Of(found.Select(one => one.Node).Distinct().Count(), "node")} is wrong";
 
-    /// <summary>The one in the middle is taken to be right.</summary>
+    /// <summary>Finds the nodes whose clock differs from the median, which is assumed to be right.</summary>
     private static IEnumerable<Problem> FindDifferent(ClusterFacts facts)
     {
         var ahead = facts.Members.Where(member => member.IsLive && member.State.ClockMs > 0)

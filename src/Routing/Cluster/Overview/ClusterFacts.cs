@@ -5,15 +5,16 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>A fault of a component, or of something that a node shows beside its components.</summary>
-/// <param name="Node">Id of the node that it runs on.</param>
+/// <summary>A fault of a component, or of a pseudo-component such as <c>clock</c> that reports on the node
+/// itself.</summary>
+/// <param name="Node">The id of the node that reports the fault.</param>
 internal sealed record ComponentFault(string Node, string Component, Fault Fault)
 {
-    /// <summary>These are listed with the differences between clocks.</summary>
+    /// <summary>Whether the fault is about the clock, and so is reported by <see cref="ClockProblems"/>.</summary>
     public bool IsOfClock => Component is "clock" or "cluster.clock";
 }
 
-/// <summary>What all nodes said last, looked up once for all kinds of problems.</summary>
+/// <summary>The latest reports of all nodes, indexed once for all kinds of problems.</summary>
 internal sealed class ClusterFacts
 {
     private readonly ILookup<string, string> _endpoints; // by destination
@@ -47,10 +48,10 @@ internal sealed class ClusterFacts
 
     public DateTimeOffset Now { get; }
 
-    /// <summary>With those that went lately.</summary>
+    /// <summary>All nodes, including those that departed recently.</summary>
     public IReadOnlyList<Member> Members { get; }
 
-    /// <summary>Whose state counts as that of the cluster.</summary>
+    /// <summary>The nodes whose reports count towards the state of the cluster.</summary>
     public IReadOnlyList<Member> Shown { get; }
 
     public NodeNames Names { get; }
@@ -65,13 +66,14 @@ internal sealed class ClusterFacts
 
     public bool HasBroker => Shown.Any(member => member.State.Broker is not null);
 
-    /// <summary>Null where not all nodes have told.</summary>
+    /// <summary>The recent ledger totals; null unless all nodes have answered.</summary>
     public RecentLines? Lines => Ledger is { IsPartial: false } ? Ledger : null;
 
-    /// <summary>Of the nodes that answered; null if none was asked.</summary>
+    /// <summary>The recent ledger totals of the nodes that answered; null if none was asked.</summary>
     public RecentLines? Ledger { get; init; }
 
-    /// <summary>Of the inventory: missing, or stopped with a backlog.</summary>
+    /// <summary>The inventory's hosts that are a problem, such as missing ones and those that stopped with a
+    /// backlog.</summary>
     public IReadOnlyList<InventoryHost> AbsentHosts { get; } = [];
 
     public IReadOnlyList<LostWatcher> LostWatchers { get; } = [];
@@ -82,15 +84,16 @@ internal sealed class ClusterFacts
     /// <inheritdoc cref="IHostInventory.FindWriterAddress"/>
     public Func<string, string?> FindWriterAddress { get; } = _ => null;
 
-    /// <summary>Includes notes, but not the consequences of other problems.</summary>
+    /// <summary>The faults of all components, including notes, but without those that are only consequences of other
+    /// problems.</summary>
     public IReadOnlyList<ComponentFault> Faults { get; }
 
     public bool HasBrokerTrouble(string node) => _withBrokerTrouble.Contains(node);
 
     public bool RunsPromtailFile(string node) => Members.Any(member => member.Id == node && member.State.IsPromtail);
 
-    /// <summary>The lane's endpoint is configured in a Promtail file. That of a host is configured on the writers.
-    /// </summary>
+    /// <summary>Whether the lane's endpoint is configured in a Promtail file. A host's endpoint is configured on the
+    /// writers.</summary>
     public bool HasPromtailClient(LaneView lane)
     {
         var writers = Shown.Where(member => member.IsWriter).ToList();

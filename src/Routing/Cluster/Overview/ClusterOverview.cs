@@ -7,20 +7,20 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>What an operator wants to know first: one sentence of judgement, and what to mend.</summary>
+/// <summary>The summary that an operator sees first: a one-sentence verdict, and the problems to fix.</summary>
 /// <param name="Problems">Worst first.</param>
 public sealed record ClusterOverview(
     string Node, DateTimeOffset Time, ProblemLevel Level, string Sentence, IReadOnlyList<Problem> Problems,
     TrafficRates Rates, WaitingAmount Waiting)
 {
-    /// <summary>Further ones are counted in the sentence alone.</summary>
+    /// <summary>The maximum number of listed problems. Further ones are only counted in the sentence.</summary>
     public const int ProblemsMax = 200;
 
-    /// <summary>What the sentence speaks of; null where not all nodes have told.</summary>
+    /// <summary>The ledger totals behind the sentence; null unless all nodes have answered.</summary>
     public CountedLines? Lines { get; init; }
 
-    /// <summary>Things that a wildcard or a default found, and that Weir cannot read. They do not affect the level.
-    /// </summary>
+    /// <summary>Problems of the lowest level, such as unreadable files that a wildcard or a default found. They do not
+    /// affect the level.</summary>
     public IReadOnlyList<Problem> Notes { get; init; } = [];
 
     /// <summary>Rates and backlog by signal.</summary>
@@ -30,10 +30,10 @@ public sealed record ClusterOverview(
     /// may be missing.</summary>
     public bool IsSettling { get; init; }
 
-    /// <summary>Before identical problems are merged and the list is cut.</summary>
+    /// <summary>All problems, before identical ones are merged and the list is truncated.</summary>
     internal IReadOnlyList<Problem> AllProblems { get; init; } = [];
 
-    // Of two problems of one level, the kind that stands first is shown first.
+    // Problems of the same level are shown in the order of their kinds in this list.
     private static readonly IProblemKind[] Kinds =
     [
         new LedgerProblems(), new LossProblems(), new SpoolProblems(), new LaneProblems(), new ShardProblems(),
@@ -49,8 +49,8 @@ public sealed record ClusterOverview(
     ];
 
     /// <param name="self">Id of the node that answers.</param>
-    /// <param name="members">Of <see cref="Members.All"/>.</param>
-    /// <param name="lines">Null where not all nodes have told.</param>
+    /// <param name="members">From <see cref="Members.All"/>.</param>
+    /// <param name="lines">The recent ledger totals; null unless all nodes have answered.</param>
     public static ClusterOverview Of(
         string self, IReadOnlyList<Member> members, LanePauses pauses, DateTimeOffset now, RecentLines? lines) =>
         Of(self, new ClusterFacts(members, pauses, now) { Ledger = lines });
@@ -63,7 +63,7 @@ public sealed record ClusterOverview(
             .OrderByDescending(one => one.Problems.Max(problem => problem.Level)).ToList();
         var bytes = facts.Destinations.Sum(one => one.WaitingBytes);
         var waiting = new WaitingAmount(
-            // What the broker holds has no count of lines.
+            // The broker does not count lines, so the number is unknown there.
             facts.HasBroker ? null : CountWaiting(lines, bytes), bytes,
             facts.Destinations.Select(one => one.LagSeconds).DefaultIfEmpty(0).Max());
         var problems = found.SelectMany(one => one.Problems).OrderByDescending(one => one.Level).ToList();
@@ -92,7 +92,8 @@ public sealed record ClusterOverview(
             [.. Joined(all).Take(ProblemsMax).Select(problem => RemedyCommands.Complete(problem, name))];
     }
 
-    /// <summary>The ledger was read some seconds before or after the bytes were counted.</summary>
+    /// <summary>Counts the lines in the backlog, or returns null if the ledger disagrees with the bytes, which were
+    /// counted a few seconds apart.</summary>
     private static long? CountWaiting(RecentLines? lines, long bytes) =>
         bytes == 0 ? 0 : lines?.Sources.Sum(one => one.Waiting.Lines) is { } count and > 0 ? count : null;
 
@@ -100,7 +101,7 @@ public sealed record ClusterOverview(
         char.ToUpperInvariant(text[0]) + text[1..]
         + (others > 0 ? $"; {Amount.Of(others, "more problem")}." : ".");
 
-    /// <summary>Where nothing is wrong.</summary>
+    /// <summary>Creates the sentence for a cluster without problems.</summary>
     private static string Praise(ClusterFacts facts, WaitingAmount waiting, List<Problem> notes)
     {
         var isAllSent = waiting.Bytes == 0 && facts.Shards.All(one => one.Ready + one.Unacknowledged == 0);
@@ -124,24 +125,25 @@ public sealed record ClusterOverview(
             Sum(one => one.ReadLines), Sum(one => one.ReadBytes),
             Sum(one => one.DeliveredLines), Sum(one => one.DeliveredBytes));
 
-        // No number of another node is trusted to be one.
+        // Other nodes may report NaN, infinite or negative rates.
         double Sum(Func<TrafficState, double> rate) =>
             Math.Round(all.Select(rate).Where(one => double.IsFinite(one) && one > 0).Sum(), 1);
     }
 }
 
-/// <summary>What became of the lines of a time, on all nodes.</summary>
+/// <summary>The outcomes of the lines of a time range, summed over all nodes.</summary>
 public sealed record CountedLines(DateTimeOffset Since, DateTimeOffset Until, LedgerBalance Total)
 {
     public IReadOnlyList<SignalBalance>? Signals { get; init; }
 }
 
-/// <summary>Of the whole cluster, a second. Lines include samples and spans.</summary>
-/// <param name="ReadBytes">As sources read them.</param>
-/// <param name="DeliveredBytes">Compressed.</param>
+/// <summary>The rates of the whole cluster, per second. Lines include samples and spans.</summary>
+/// <param name="ReadBytes">Bytes as the sources read them.</param>
+/// <param name="DeliveredBytes">Compressed bytes.</param>
 public sealed record TrafficRates(double ReadLines, double ReadBytes, double DeliveredLines, double DeliveredBytes);
 
-/// <summary>What is stored and not delivered yet.</summary>
-/// <param name="Lines">Or samples; null where they are not known: the broker counts none.</param>
-/// <param name="Bytes">Compressed.</param>
+/// <summary>The backlog: data that is stored and not yet delivered.</summary>
+/// <param name="Lines">The number of lines or samples. Null if it is unknown, as with a broker, which does not count
+/// them.</param>
+/// <param name="Bytes">Compressed bytes.</param>
 public sealed record WaitingAmount(long? Lines, long Bytes, double OldestSeconds);

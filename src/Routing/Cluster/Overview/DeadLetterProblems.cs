@@ -4,12 +4,13 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Entries that were refused some time ago, and are kept until somebody decides.</summary>
+/// <summary>Finds dead letters from earlier rejections, which are kept until an operator resends or discards
+/// them.</summary>
 internal sealed class DeadLetterProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts)
     {
-        // What is refused now is the lane's problem.
+        // Current rejections are reported as the lane's problem.
         if (facts.DeadLetters is not { Kept: > 0 and var kept, RefusedLately: 0 }) yield break;
         // The letters can be of any destination, and only those of loki.write need a setting before a resend.
         var hasLines = facts.Destinations.Any(destination => FragmentKinds.Of(destination.Id) == FragmentKind.LokiPush);

@@ -9,7 +9,7 @@ namespace Weir.Routing.Cluster.Overview;
 /// <summary>The headline for delayed data: what happened, and what that means for the data.</summary>
 internal static class LaneHeadline
 {
-    /// <param name="late">Not empty.</param>
+    /// <param name="late">The delayed lanes. Must not be empty.</param>
     /// <param name="found">The problems of all lanes.</param>
     public static string Create(ClusterFacts facts, List<LaneView> late, IReadOnlyList<Problem> found)
     {
@@ -64,7 +64,8 @@ internal static class LaneHeadline
         return needsName ? $"{product} ({lane.Endpoint.Split('#')[0]})" : product;
     }
 
-    /// <summary>Only the ledger counts entries. It does not know what a broker or an unreachable node holds.</summary>
+    /// <summary>Describes the backlog in entries if the ledger has the count, and otherwise in bytes. The ledger does
+    /// not know what a broker or an unreachable node holds.</summary>
     private static string DescribeBacklog(ClusterFacts facts, List<LaneView> late)
     {
         var delayed = late.Select(lane => SignalNames.Of(lane.Destination)).ToHashSet();

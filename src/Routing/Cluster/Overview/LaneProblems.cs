@@ -11,10 +11,12 @@ namespace Weir.Routing.Cluster.Overview;
 /// <summary>Finds lanes that do not deliver, or whose endpoint refuses entries.</summary>
 internal sealed class LaneProblems : IProblemKind
 {
-    /// <summary>A lower budget would also demote ordinary labels, such as the level.</summary>
+    /// <summary>The minimum cardinality budget that is suggested per host. A lower one would also demote ordinary
+    /// labels, such as the level.</summary>
     private const int HostBudgetMin = 10;
 
-    /// <summary>A failure that lasts is an error; every restart of an endpoint is one of moments.</summary>
+    /// <summary>Retrying becomes an error when the lag reaches this age. Every restart of an endpoint causes a shorter
+    /// failure.</summary>
     private static readonly TimeSpan RetriesMax = TimeSpan.FromMinutes(1);
 
     public IEnumerable<Problem> Find(ClusterFacts facts) =>
@@ -23,7 +25,7 @@ internal sealed class LaneProblems : IProblemKind
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
         var lanes = Troubled(facts).SelectMany(parts => parts).ToList();
-        // What waits in a lane that only refuses entries is on its way.
+        // A lane that only has rejected entries is still delivering its backlog.
         var late = lanes.Where(IsLate).ToList();
         if (late.Count == 0)
         {
@@ -35,13 +37,15 @@ internal sealed class LaneProblems : IProblemKind
         return LaneHeadline.Create(facts, late, found);
     }
 
-    /// <summary>A lane may have parts on several nodes and in several shards.</summary>
+    /// <summary>Groups the troubled lanes by id, because a lane may have parts on several nodes and in several
+    /// shards.</summary>
     private static IEnumerable<LaneView[]> Troubled(ClusterFacts facts) => facts.Lanes
         .Where(lane => IsTroubled(facts, lane)).GroupBy(lane => lane.Id).Select(group => group.ToArray());
 
     private static bool IsTroubled(ClusterFacts facts, LaneView lane)
     {
-        if (lane.Endpoint == LaneKey.Broker && facts.HasBrokerTrouble(lane.Node)) return false; // the broker's
+        // reported for the broker
+        if (lane.Endpoint == LaneKey.Broker && facts.HasBrokerTrouble(lane.Node)) return false;
         return lane.RefusedLately > 0 || IsLate(lane);
     }
 
@@ -76,7 +80,7 @@ internal sealed class LaneProblems : IProblemKind
         fault = fault.FitTo(lane.Destination, facts.HasPromtailClient(lane));
         if (fault.Kind == RejectionFaults.StreamLimit) fault = AddGuardFacts(fault, facts, lane, hasWriters);
         fault = BacklogAdvice.AddFacts(fault.With("has_tenant", lane.Tenant.Length > 0), facts, lane, parts);
-        // A writer must not send its reader to a writer.
+        // The remedy must not refer the operator to a writer if this answer already includes the writers.
         if (LaneErrors.IsWithheld(fault) && facts.Shown.Any(member => member.IsWriter))
             fault = fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.Withheld)] };
         var problem = Problem.Create(
@@ -93,8 +97,8 @@ internal sealed class LaneProblems : IProblemKind
         };
     }
 
-    /// <summary>The guard runs where lines are collected, and changes only certain dead letters in that node's spool.
-    /// </summary>
+    /// <summary>Adds the facts for suggesting the cardinality guard. It runs where lines are collected, and changes
+    /// only certain dead letters in that node's spool.</summary>
     private static Fault AddGuardFacts(Fault fault, ClusterFacts facts, LaneView lane, bool hasWriters) => fault
         .With("has_writers", hasWriters || facts.HasBroker).With("needs_alloy", facts.RunsPromtailFile(lane.Node))
         .With("keeps_labels", facts.HasBroker).WithPositive("budget", ShareBudget(facts, lane));
@@ -146,7 +150,7 @@ internal sealed class LaneProblems : IProblemKind
 
     private static string NameEndpoint(LaneView lane)
     {
-        // Weir's own names, @broker and @writers, are words.
+        // Weir's own endpoint names are shown as "the broker" and "the writers".
         var endpoint = lane.Endpoint is LaneKey.Broker or LaneKey.Writers
             ? $"the {lane.Endpoint[1..]}" : lane.Endpoint.TrimStart('@').Split('#')[0];
         return $"{endpoint}{(lane.Tenant.Length > 0 ? $" (tenant {lane.Tenant})" : "")}";

@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Lines that the ledger lacks, or has twice: defects of Weir.</summary>
+/// <summary>Finds lines that the ledger lacks or counts twice. Both indicate a bug in Weir.</summary>
 internal sealed class LedgerProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => (facts.Ledger?.Sources ?? [])

@@ -4,12 +4,12 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Endpoints that let Weir push and not read: what may be stored already is sent again without a
-/// check.</summary>
+/// <summary>Finds endpoints that accept Weir's pushes but deny its queries. Data that may be stored already is then
+/// resent without a check.</summary>
 internal sealed class LookupProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Lanes
-        // One that refuses pushes too has a worse problem.
+        // An endpoint that rejects pushes too is reported with that worse problem.
         .Where(lane => lane.LookupsOffForSeconds > 0 && lane.KnownState != LaneState.Misconfigured)
         .DistinctBy(lane => (lane.Destination, lane.Endpoint))
         .Select(lane => Problem.Create(

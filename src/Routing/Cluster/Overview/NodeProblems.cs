@@ -21,7 +21,8 @@ internal sealed class NodeProblems : IProblemKind
             ? $"{Amount.Of(found.Count, "writer is", "writers are")} unreachable"
             : $"{Amount.Of(found.Count, "node")} went silent";
 
-    /// <summary>The lanes of a writer with shards also count data in the broker.</summary>
+    /// <summary>Sums a node's own backlog. Returns 0 for a writer with shards, whose lanes also count data in the
+    /// broker.</summary>
     private static long SumBacklog(Member member) =>
         member.State.Shards.Count == 0 ? member.State.Lanes.Sum(lane => Math.Max(lane.BacklogBytes, 0)) : 0;
 }

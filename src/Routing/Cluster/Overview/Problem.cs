@@ -2,36 +2,36 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>How urgent it is; the higher, the worse.</summary>
+/// <summary>The severity of a problem. Higher is worse.</summary>
 public enum ProblemLevel : byte
 {
     Ok,
 
-    /// <summary>All goes on, and somebody should look at it.</summary>
+    /// <summary>Delivery continues, but an operator should investigate.</summary>
     Warning,
 
-    /// <summary>Lines wait, are refused or are not read.</summary>
+    /// <summary>Lines are delayed, rejected or not read.</summary>
     Error,
 }
 
-/// <summary>Something that an operator should know and can mend.</summary>
-/// <param name="Node">Its name; "" where it is nobody's alone.</param>
-/// <param name="Subject">What is in trouble.</param>
-/// <param name="Link">Where its evidence is: <c>lanes/ID</c>, <c>components/ID</c>, <c>nodes/ID</c>,
-/// <c>deadletters</c>, <c>configuration</c>, <c>spool</c>, <c>shards</c>.</param>
-/// <param name="Since">Null where nobody knows.</param>
+/// <summary>A problem as operators see it, with its cause and remedy.</summary>
+/// <param name="Node">The name of the affected node; "" if the problem is not specific to one node.</param>
+/// <param name="Subject">The affected thing, such as a component, a lane or the spool.</param>
+/// <param name="Link">Where to find the details: <c>lanes/ID</c>, <c>components/ID</c>, <c>nodes/ID</c>,
+/// <c>deadletters</c>, <c>configuration</c>, <c>spool</c> or <c>shards</c>.</param>
+/// <param name="Since">When the problem began; null if that is unknown.</param>
 public sealed record Problem(
     ProblemLevel Level, string Node, string Subject, string Link, string Cause, string Remedy, DateTimeOffset? Since)
 {
     /// <summary>Identifies the kind of problem in <c>docs/reference/problems.md</c>. Stable across releases.</summary>
     public string Code { get; init; } = "";
 
-    /// <summary>Replaces the subject for people; null if that is plain enough. Alerts and silences use the subject.
-    /// </summary>
+    /// <summary>A more readable title that is shown instead of the subject; null if the subject is clear. Alerts and
+    /// silences use the subject.</summary>
     public string? Title { get; init; }
 
-    /// <summary>The commands in the remedy that ask the node that has answered, so a client adds its address to them.
-    /// Null from a node of 0.7.0 or earlier.</summary>
+    /// <summary>The commands in the remedy that query the node that sent this answer. A client adds that node's address
+    /// to them. Null from a node of 0.7.0 or earlier.</summary>
     public IReadOnlyList<string>? Commands { get; init; }
 
     /// <summary>The remedy as a list. A node before 0.10.0 sends only the text, which is then split.</summary>
@@ -41,7 +41,7 @@ public sealed record Problem(
         init;
     }
 
-    /// <summary>Further nodes that have the same.</summary>
+    /// <summary>The number of further nodes that have the same problem.</summary>
     public int MoreNodes { get; init; }
 
     /// <summary>Null after the problem was read from JSON.</summary>
@@ -51,10 +51,10 @@ public sealed record Problem(
     /// cause says it.</summary>
     internal string Impact { get; init; } = "";
 
-    /// <summary>The cause names the largest storm of its lane, which therefore needs no note.</summary>
+    /// <summary>Whether the cause names the largest storm of its lane, which therefore needs no note.</summary>
     internal bool NamesStorm { get; init; }
 
-    /// <summary>It sends no notification before this time.</summary>
+    /// <summary>The problem triggers no notification before this time.</summary>
     internal DateTimeOffset QuietUntil { get; init; }
 
     internal static Problem Create(Fault fault, string node, string subject, string link, DateTimeOffset? since) =>

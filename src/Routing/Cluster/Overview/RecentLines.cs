@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>What became of the lines of the last hours on all nodes.</summary>
-/// <param name="Sources">The ledger's rows, one a source component.</param>
+/// <summary>The outcomes of the lines of the last hours, on all nodes.</summary>
+/// <param name="Sources">The ledger's rows, one for each source component.</param>
 public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IReadOnlyList<LedgerBalance> Sources)
 {
     /// <summary>The same counts by signal; empty if the caller has only <see cref="Sources"/>.</summary>
@@ -13,17 +13,18 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
     /// <summary>Some nodes did not answer, so their lines are missing.</summary>
     internal bool IsPartial { get; init; }
 
-    /// <summary>Hosts that were forgotten with a backlog. Like all departed hosts, they are not counted.</summary>
+    /// <summary>The number of hosts that were forgotten with a backlog. Like all departed hosts, they are not in the
+    /// totals.</summary>
     internal int ForgottenBacklogs { get; init; }
 
-    // Samples are no lines, and too many to be news.
+    // Omits Prometheus sources: samples are not lines, and their number would swamp the total.
     private List<LedgerBalance> OfLines =>
         [.. Sources.Where(one => one.Key?.StartsWith("prometheus.", StringComparison.Ordinal) != true)];
 
     internal LedgerBalance AddUp() => LedgerView.Sum(OfLines) with { Key = null, Node = null };
 
     /// <summary>A sentence for when nothing is wrong.</summary>
-    /// <param name="isAllDelivered">Nothing waits, neither in spools nor in the broker.</param>
+    /// <param name="isAllDelivered">Whether there is no backlog, in spools or in the broker.</param>
     public string Describe(bool isAllDelivered) => Describe(isAllDelivered, hasUnverified: false);
 
     /// <param name="hasUnverified">An endpoint may not have stored what it has accepted.</param>

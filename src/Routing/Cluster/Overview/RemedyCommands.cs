@@ -1,6 +1,6 @@
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Makes the commands in a remedy run as they are printed.</summary>
+/// <summary>Completes the commands in a remedy with the affected node, so that they can be run as printed.</summary>
 internal static class RemedyCommands
 {
     /// <param name="self">Name of the node that answers.</param>

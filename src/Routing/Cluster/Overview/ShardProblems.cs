@@ -3,14 +3,14 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Shards that no writer owns: what agents hand over waits in the broker.</summary>
+/// <summary>Finds shards that no writer owns. The data that agents send to them waits in the broker.</summary>
 internal sealed class ShardProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) =>
         from destination in facts.Destinations
         let shards = facts.Shards.Where(shard => shard.Destination == destination.Id).ToList()
         let orphans = shards.Count(shard => shard.Owner.Length == 0)
-        // Without the broker no owner is heard of: that is the broker's problem.
+        // While the broker is down, owners cannot report. That is reported as the broker's problem.
         where orphans > 0 && !facts.Shown.Any(member => member.State.Broker is { TroubledSinceMs: not 0 })
         let fault = destination.IsDefined
             ? BrokerFaults.ShardsUnowned.Create().With("unowned", orphans).With("shards", shards.Count)

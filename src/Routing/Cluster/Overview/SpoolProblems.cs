@@ -5,10 +5,12 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Spools that take nothing, or soon will not: then sources stop reading.</summary>
+/// <summary>Finds spools that are unhealthy or nearly full. Sources stop reading when the spool accepts no
+/// data.</summary>
 internal sealed class SpoolProblems : IProblemKind
 {
-    /// <summary>Of the budget: time to look before sources wait.</summary>
+    /// <summary>The fraction of the size limit at which a warning appears, early enough to act before backpressure
+    /// starts.</summary>
     private const double NearlyFull = 0.8;
 
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Shown
@@ -24,7 +26,8 @@ internal sealed class SpoolProblems : IProblemKind
             : $"the spool of {Amount.Of(found.Count, "node")} is nearly full";
     }
 
-    /// <summary>Deleted files that a node still has to read, and that a restart for a larger spool loses.</summary>
+    /// <summary>Counts the deleted files that a node has not finished reading. A restart to enlarge the spool would
+    /// lose them.</summary>
     private static long CountDeleted(ClusterFacts facts, string node) => facts.Faults
         .Where(one => one.Node == node && one.Fault.Kind == FileFaults.DeletedUnread).Sum(one => one.Fault.More + 1L);
 

@@ -13,7 +13,7 @@ internal static class StormAdvice
     // `weir patterns` covers one hour by default.
     private const int RecentSeconds = 1800;
 
-    /// <returns>The largest first, without those that a problem names.</returns>
+    /// <returns>A note for each storm that no problem names, largest first.</returns>
     public static IEnumerable<Problem> FindNotes(ClusterFacts facts, List<Problem> problems)
     {
         var troubled = problems.Where(problem => problem.NamesStorm).Select(problem => problem.Link).ToHashSet();
@@ -45,7 +45,8 @@ internal static class StormAdvice
         return problem with { Cause = $"{problem.Cause}; {fault.Cause}", NamesStorm = true };
     }
 
-    /// <returns>When the last node will have caught up on a lane; null unless all of them are catching up.</returns>
+    /// <returns>The seconds until the last node has caught up on the lane; null unless all nodes are catching
+    /// up.</returns>
     public static long? EstimateSeconds(ClusterFacts facts, string laneId)
     {
         var estimates = facts.Lanes.Where(lane => lane.Id == laneId && lane.Storms?.Count > 0)
@@ -111,7 +112,8 @@ internal static class StormAdvice
               - limit: {rate: 100, burst: 1000, drop: true}`
         """;
 
-    /// <summary>The text comes from another node, and must not end the command that it is printed in.</summary>
+    /// <summary>Whether a text from another node is safe to print inside a command, which a backtick or control
+    /// character would end.</summary>
     private static bool IsPrintable(string? text) =>
         text?.Length is > 0 and <= StormSelector.LengthMax && !text.Contains('`') && !text.Any(char.IsControl);
 

@@ -6,22 +6,23 @@ using ReportedLane = Weir.Protocol.Cluster.LaneState;
 namespace Weir.Routing.Cluster.Overview;
 
 /// <summary>One tenant at one endpoint, summed over all nodes.</summary>
-/// <param name="Tenant">As the endpoint is told; "" for none.</param>
+/// <param name="Tenant">The tenant as it is sent to the endpoint; "" for none.</param>
 /// <param name="State">The worst state of its lanes; <c>held</c> or <c>skipped</c> without a tenant entry.</param>
-/// <param name="BytesPerSecond">Compressed, like the backlog.</param>
-/// <param name="LimitBytesPerSecond">Before compression; 0: no limit; null: this node lacks the endpoint.</param>
-/// <param name="Credentials">Where they are configured. Never their value.</param>
+/// <param name="BytesPerSecond">Compressed bytes, like the backlog.</param>
+/// <param name="LimitBytesPerSecond">The rate limit before compression. 0 if there is no limit; null if this node does
+/// not have the endpoint.</param>
+/// <param name="Credentials">Where the credentials are configured. Never their value.</param>
 internal sealed record TenantRow(
     string Tenant, string Destination, string Endpoint, string State, double BytesPerSecond, long BacklogBytes,
     long? LimitBytesPerSecond, string Credentials, string LastError);
 
 /// <summary>Joins the lanes of all nodes with the tenants that this node has configured.</summary>
-/// <param name="destinations">Those that this node pushes to.</param>
-/// <param name="findDecided">Gives the limit that an operator has set for a tenant.</param>
+/// <param name="destinations">The destinations that this node pushes to.</param>
+/// <param name="findDecided">Returns the limits that an operator has set for a tenant.</param>
 internal sealed class TenantReport(
     IReadOnlyDictionary<string, DestinationSettings> destinations, Func<string, TenantLimits?> findDecided)
 {
-    /// <summary>From best to worst. All other states are worse.</summary>
+    /// <summary>Lane states from best to worst. All unlisted states are worse.</summary>
     private static readonly LaneState?[] States =
         [LaneState.Idle, LaneState.Sending, LaneState.Draining, LaneState.Throttled, LaneState.Retrying];
 

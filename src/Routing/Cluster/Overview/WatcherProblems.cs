@@ -9,10 +9,12 @@ internal sealed class WatcherProblems : IProblemKind
 {
     private static readonly TimeSpan ShownAfterDeath = TimeSpan.FromMinutes(1);
 
-    /// <summary>Kubernetes replaces the pods of a dead node after about six minutes.</summary>
+    /// <summary>The delay before a notification. Kubernetes replaces the pods of a dead node after about six
+    /// minutes.</summary>
     private static readonly TimeSpan SentAfter = TimeSpan.FromMinutes(10);
 
-    /// <summary>A goodbye can be a drain, or the removal of the watcher on purpose.</summary>
+    /// <summary>After a goodbye the problem appears later and expires, because the cause can be a drain or a deliberate
+    /// removal.</summary>
     private static readonly TimeSpan ShownAfterGoodbye = TimeSpan.FromMinutes(15), GoodbyeLife = TimeSpan.FromDays(1);
 
     public static bool IsExpected(LostWatcher watcher, DateTimeOffset now) =>

@@ -12,12 +12,12 @@ internal enum CheckVerdict
 
 /// <summary>The progress or the result of <c>weir cluster check</c>.</summary>
 /// <param name="StartedAt">Null if this node has run no check.</param>
-/// <param name="Tested">The nodes that have answered or timed out.</param>
+/// <param name="Tested">The number of nodes that have answered or timed out.</param>
 internal sealed record CheckReport(DateTimeOffset? StartedAt, bool IsRunning, int Tested, int Nodes)
 {
     public const string FleetRoute = "/api/v1/cluster/check";
 
-    /// <summary>On a host: its own paths. It is never forwarded to a writer.</summary>
+    /// <summary>The route with which a host tests its own paths. It is never forwarded to a writer.</summary>
     public const string HostRoute = "/api/v1/paths";
 
     public CheckVerdict Verdict { get; init; }
@@ -34,7 +34,7 @@ internal sealed record CheckReport(DateTimeOffset? StartedAt, bool IsRunning, in
 }
 
 /// <summary>A writer, or all hosts that have the same results.</summary>
-/// <param name="Names">Of the first nodes.</param>
+/// <param name="Names">The names of the first nodes in the group.</param>
 internal sealed record PathGroup(bool IsWriter, int Count, IReadOnlyList<string> Names, IReadOnlyList<PathView> Paths);
 
 /// <param name="Target">The writers or the endpoint at that address; "" if they are not known.</param>
@@ -46,9 +46,9 @@ internal sealed record CheckedNode(string Id, string Name)
     /// <summary>Null for a host.</summary>
     public KnownWriter? Writer { get; init; }
 
-    /// <summary>Whether it can be asked.</summary>
+    /// <summary>Whether the node is connected, so that it can be asked.</summary>
     public bool IsLinked { get; init; } = true;
 
-    /// <summary>Null if it has not reported them.</summary>
+    /// <summary>The node's test results; null if it has not reported them.</summary>
     public IReadOnlyList<PathResult>? Paths { get; init; }
 }

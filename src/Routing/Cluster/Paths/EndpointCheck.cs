@@ -8,7 +8,7 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Routing.Cluster.Paths;
 
 /// <summary>Tests each endpoint of this writer for each tenant of the fleet, for one check.</summary>
-/// <param name="states">Of all nodes, with their lanes and the tenants that writers have configured.</param>
+/// <param name="states">The states of all nodes, with their lanes and the tenants that writers have configured.</param>
 internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterContext writer)
 {
     private const int TestsAtOnce = 32;
@@ -44,7 +44,7 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
             if (working.Contains(test.Path.Endpoint)) test.Path.State = PathState.Unused;
 
         EndpointTest.MarkUnusedSignals(paths, _waiting.Contains);
-        return [.. paths.Take(TestsMax + 1)]; // an untested one stands for the rest
+        return [.. paths.Take(TestsMax + 1)]; // one untested path represents the rest
     }
 
     private static ILookup<string, string> Index(IEnumerable<Protocol.Cluster.LaneState> lanes) => lanes.ToLookup(
@@ -78,7 +78,7 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
             return new PathResult { State = PathState.Unused, Cause = "it has no usable entry for the tenant" };
 
         var result = await EndpointTest.CheckAsync(endpoint, path.Tenant, writer, cancel);
-        // No host has sent anything yet, so none may ever lack a tenant.
+        // No host has sent anything yet, so it is unknown whether any data will lack a tenant.
         if (!_seen.Contains(path.Endpoint) && AnswerText.IsMissingTenant(result.Cause))
             return new PathResult { Cause = "the endpoint needs a tenant, and no host is sending for one" };
         return result;

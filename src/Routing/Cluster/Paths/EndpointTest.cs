@@ -27,7 +27,7 @@ internal static class EndpointTest
     /// <summary>Whether the failure could be this writer's own, so that another one might deliver.</summary>
     public static bool IsReroutable(FaultKind? failure) => Array.IndexOf(Reroutable, failure) >= 0;
 
-    /// <param name="tenant">As its lane has it.</param>
+    /// <param name="tenant">The tenant as in the lane's key, before the endpoint's default is applied.</param>
     public static async Task<PathResult> RunAsync(
         EndpointSettings endpoint, string tenant, WriterContext writer, CancellationToken cancel)
     {
@@ -89,7 +89,7 @@ internal static class EndpointTest
 
     /// <summary>An OTLP exporter has a path for each signal, but Loki serves only logs and Tempo only traces. A 404
     /// for all signals, or for one in use, remains a failure.</summary>
-    /// <param name="isUsed">By <see cref="PathResult.Endpoint"/>.</param>
+    /// <param name="isUsed">Returns whether a <see cref="PathResult.Endpoint"/> is in use.</param>
     public static void MarkUnusedSignals(IEnumerable<PathResult> paths, Func<string, bool> isUsed)
     {
         foreach (var signals in paths.GroupBy(GetExporter))

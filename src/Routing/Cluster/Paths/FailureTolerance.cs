@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Paths;
 
-/// <summary>Works out from tested paths what the loss of each writer would stop. Pure.</summary>
+/// <summary>Derives from the tested paths which deliveries the loss of each writer would stop. Does no I/O.</summary>
 internal sealed class FailureTolerance
 {
     private readonly List<CheckedNode> _nodes;
@@ -155,7 +155,8 @@ internal sealed class FailureTolerance
         }
     }
 
-    /// <summary>A writer of 0.7.0 neither shares its tenants nor tests those of others.</summary>
+    /// <summary>Finds a lane that only other writers have tested. A writer of 0.7.0 neither shares its tenants nor
+    /// tests those of others.</summary>
     private string? FindUntestedLane(CheckedNode writer)
     {
         var own = List(writer, PathKind.Endpoint).ToList();

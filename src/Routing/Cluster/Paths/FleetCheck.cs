@@ -6,13 +6,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Paths;
 
-/// <summary>Has all nodes test their paths, one check at a time, and keeps the latest report. The request names no
-/// address: each node tests those that it is configured with. Any thread.</summary>
+/// <summary>Asks all nodes to test their paths, one check at a time, and keeps the latest report. The request names no
+/// address: each node tests those that it is configured with. Thread-safe.</summary>
 internal sealed class FleetCheck(
     Func<List<CheckedNode>> listNodes, Func<string, Request, CancellationToken, ValueTask<NodeAnswer>> ask,
     TimeProvider time, Random random)
 {
-    /// <summary>Up to 150 hosts a second. Each costs every writer a TLS handshake.</summary>
+    /// <summary>Limits the check to 150 hosts per second. Each host costs every writer a TLS handshake.</summary>
     private const int NodesPerTick = 15;
 
     /// <summary>Without this limit, handshakes pile up at a slower proxy or writer until working paths time out.
@@ -39,8 +39,8 @@ internal sealed class FleetCheck(
     public Func<CancellationToken, Task<PathResult>> ProbeSelfAsync { get; init; } =
         _ => Task.FromResult(new PathResult());
 
-    /// <summary>Joins the check in progress, or starts one <see cref="GapMin"/> after the last at the earliest.
-    /// </summary>
+    /// <summary>Joins the check in progress, or starts a new one, at least <see cref="GapMin"/> after the
+    /// last.</summary>
     public CheckReport Start()
     {
         lock (_gate)
@@ -130,7 +130,7 @@ internal sealed class FleetCheck(
         }
     }
 
-    /// <summary>A host knows only paths to writers, and its texts have a limit.</summary>
+    /// <summary>Sanitises a host's result: it can only be a path to a writer, and its texts are truncated.</summary>
     private static PathResult Confine(PathResult path) => new()
     {
         Address = FaultText.Cut(path.Address, MembershipLimits.ErrorLengthMax),

@@ -10,7 +10,7 @@ internal static class PathGroups
     private const int NamesMax = 100;
     private const int ShownNamesMax = 3;
 
-    /// <param name="nameWritersAt">By address.</param>
+    /// <param name="nameWritersAt">Returns the names of the writers at an address.</param>
     /// <returns>Hosts before writers. Those with the most failures come first.</returns>
     public static List<PathGroup> Create(IEnumerable<CheckedNode> nodes, Func<string, string> nameWritersAt)
     {
@@ -26,7 +26,7 @@ internal static class PathGroups
             [.. same[0].Paths!.GroupBy(GetKey).Take(PathsMax).Select(paths => CreateView([.. paths], nameWritersAt))]);
     }
 
-    /// <param name="count">Of all, if the list is cut.</param>
+    /// <param name="count">The total number of names, if the list is truncated.</param>
     public static string Abbreviate(IReadOnlyList<string> names, int count = 0)
     {
         var more = Math.Max(count, names.Count) - ShownNamesMax;

@@ -5,7 +5,7 @@ using Weir.Routing.Cluster.Membership;
 namespace Weir.Routing.Cluster.Paths;
 
 /// <summary>Runs this node's own tests for a check, in the background, because requests must be answered at once.
-/// Any thread.</summary>
+/// Thread-safe.</summary>
 internal sealed class PathTests(
     Func<CancellationToken, Task<List<PathResult>>> test, TimeProvider time, CancellationToken stop) : INodeService
 {

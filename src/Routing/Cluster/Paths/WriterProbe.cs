@@ -7,7 +7,8 @@ internal delegate Task<PathResult> WriterProbe(string address, CancellationToken
 
 internal static class WriterProbes
 {
-    /// <summary>Repeats a failed test once, so that a lost packet or a busy writer is no finding.</summary>
+    /// <summary>Repeats a failed test once, so that a lost packet or a busy writer is not reported as a
+    /// failure.</summary>
     public static async Task<PathResult> ConfirmAsync(this WriterProbe probe, string address, CancellationToken cancel)
     {
         var result = await probe(address, cancel);

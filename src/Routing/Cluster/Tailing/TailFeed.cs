@@ -4,14 +4,14 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Tailing;
 
-/// <summary>Lines of a node on their way to a reader.</summary>
-/// <param name="Lost">Lines that this reader does not get, since the piece before.</param>
-/// <param name="Refused">Why the node sends none; "" while it does.</param>
+/// <summary>A group of live-tail lines from one node.</summary>
+/// <param name="Lost">The number of lines that this reader has missed since the previous piece.</param>
+/// <param name="Refused">Why the node sends no lines; "" while it does.</param>
 public sealed record TailPiece(string Node, IReadOnlyList<TailLine> Lines, long Lost, string Refused);
 
-/// <summary>A tail on the node that was asked for it: what all nodes send waits here for the reader, as far as there is
-/// room.</summary>
-/// <param name="linesPerSecond">Most that the reader wants of each node; 0: all.</param>
+/// <summary>One live tail, on the node that serves the reader. It buffers the lines from all nodes, and counts those
+/// that do not fit as lost.</summary>
+/// <param name="linesPerSecond">The maximum rate that the reader wants from each node; 0 for no limit.</param>
 public sealed class TailFeed(ulong id, string query, int linesPerSecond)
 {
     private readonly Lock _gate = new();
@@ -26,14 +26,14 @@ public sealed class TailFeed(ulong id, string query, int linesPerSecond)
 
     public int LinesPerSecond => linesPerSecond;
 
-    /// <summary>The reader sees only these; null: all.</summary>
+    /// <summary>The tenants that the reader may see; null for all.</summary>
     internal IReadOnlySet<string>? Tenants { get; init; }
 
     /// <summary>The reader wants the whole entry of each matching line.</summary>
     internal bool ReadsEntries { get; init; }
 
-    /// <summary>Takes what a node sends; never waits.</summary>
-    /// <param name="bytes">Of the message.</param>
+    /// <summary>Buffers the lines that a node has sent. Never waits.</summary>
+    /// <param name="bytes">The size of the message.</param>
     public void Offer(string node, TailLines lines, int bytes)
     {
         if (Tenants is { } tenants && !lines.IsLimitedToTenants)
@@ -64,7 +64,7 @@ public sealed class TailFeed(ulong id, string query, int linesPerSecond)
     }
 
     /// <summary>Waits for the next piece.</summary>
-    /// <returns>Null when none came in time.</returns>
+    /// <returns>Null if no piece arrived in time.</returns>
     public async ValueTask<TailPiece?> TakeAsync(TimeSpan within, TimeProvider time, CancellationToken cancel)
     {
         while (true)

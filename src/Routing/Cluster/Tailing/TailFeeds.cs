@@ -6,7 +6,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Cluster.Tailing;
 
-/// <summary>The tails that this node was asked for: orders lines of all nodes, and hands out what they send.</summary>
+/// <summary>The live tails that this node serves. It requests lines from all nodes, and passes them to the matching
+/// feed.</summary>
 public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider time, Random random)
 {
     private readonly MembershipEvents _events = new(events);
@@ -14,14 +15,14 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
     private long _lastId = random.NextInt64();
     private int _count;
 
-    /// <summary>Tails a filter until cancelled; <paramref name="read"/> takes the pieces.</summary>
-    /// <param name="linesPerSecond">Most that the reader wants of each node; 0: all.</param>
-    /// <returns>False when too many tail already.</returns>
+    /// <summary>Runs a live tail until it is cancelled. <paramref name="read"/> consumes the feed.</summary>
+    /// <param name="linesPerSecond">The maximum rate that the reader wants from each node; 0 for no limit.</param>
+    /// <returns>False if too many tails are already running.</returns>
     public Task<bool> TailAsync(
         string query, int linesPerSecond, Func<TailFeed, CancellationToken, Task> read, CancellationToken cancel) =>
         TailAsync(query, linesPerSecond, tenants: null, readsEntries: false, read, cancel);
 
-    /// <param name="tenants">Only their lines; null: all.</param>
+    /// <param name="tenants">The tenants whose lines are included; null for all.</param>
     internal async Task<bool> TailAsync(
         string query, int linesPerSecond, IReadOnlySet<string>? tenants, bool readsEntries,
         Func<TailFeed, CancellationToken, Task> read, CancellationToken cancel)
@@ -42,7 +43,7 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
         }
     }
 
-    /// <summary>Takes what a node sends; what nobody reads any more is skipped.</summary>
+    /// <summary>Passes a node's lines to their feed. Lines for a tail that has ended are skipped.</summary>
     public void Take(string from, TailLines lines, int bytes)
     {
         if (_open.TryGetValue(lines.Id, out var feed)) feed.Offer(from, lines, bytes);
@@ -61,7 +62,7 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
         finally
         {
             ended.Cancel();
-            // Not the suppression alone: that leaves the caller's scheduling context.
+            // SuppressThrowing alone would leave the caller's scheduling context.
             await renewing.ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             _open.TryRemove(feed.Id, out _);
@@ -69,7 +70,7 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
         }
     }
 
-    /// <summary>Best effort: without it the order ends with its life.</summary>
+    /// <summary>Tells all nodes to end the tail. Best effort: otherwise the order expires by itself.</summary>
     private async ValueTask EndAsync(TailFeed feed)
     {
         using var late = new CancellationTokenSource(TailLimits.RenewEvery, time);
@@ -79,11 +80,12 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
         }
         catch (OperationCanceledException)
         {
-            // There is no way to the others now.
+            // The other nodes are unreachable now.
         }
     }
 
-    /// <summary>Beside the reader: one that is slow still tails.</summary>
+    /// <summary>Renews the tail order periodically. It runs independently of the reader, so a slow reader keeps its
+    /// tail.</summary>
     private async Task RenewAsync(TailFeed feed, CancellationToken cancel)
     {
         while (true)

@@ -2,18 +2,18 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>What operators have changed, and when. Entries are decisions, so every writer stores them. Any thread.
-/// </summary>
+/// <summary>Records what operators have changed, and when. Entries are decisions, so every writer stores them.
+/// Thread-safe.</summary>
 internal sealed class ActionHistory(KnownWriter self, Decisions decisions)
 {
-    /// <summary>Of each writer. A further entry replaces its oldest.</summary>
+    /// <summary>The maximum number of entries per writer. A new entry replaces the writer's oldest.</summary>
     public const int EntriesMax = 1000;
 
     public const int TargetLengthMax = 300;
 
     private readonly Lock _gate = new();
 
-    /// <summary>The oldest first.</summary>
+    /// <summary>The entries of all writers, oldest first.</summary>
     public List<ClusterDecision> All =>
         [.. decisions.All.Where(one => one.Action is not null).OrderBy(one => one.AtMs)];
 

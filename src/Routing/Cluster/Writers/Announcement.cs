@@ -1,8 +1,8 @@
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>An offer whose bytes are still on its host. It passes the demand of a slot's stream to the host's call,
-/// and the fetched offer back. Any thread.</summary>
-/// <param name="requestBytes">Uncompressed.</param>
+/// <summary>An offer whose bytes are still on its host. It passes the demand of a slot's stream to the host's call, and
+/// the fetched offer back. Thread-safe.</summary>
+/// <param name="requestBytes">The uncompressed size of the offer.</param>
 internal sealed class Announcement(int requestBytes)
 {
     private readonly TaskCompletionSource _demanded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -18,7 +18,7 @@ internal sealed class Announcement(int requestBytes)
         return _fetched.Task;
     }
 
-    /// <summary>Also returns when the announcement is withdrawn.</summary>
+    /// <summary>Waits until the stream demands the offer, or the announcement is withdrawn.</summary>
     public async Task AwaitDemandAsync(CancellationToken cancel)
     {
         await using var stopped = cancel.UnsafeRegister(
@@ -26,7 +26,7 @@ internal sealed class Announcement(int requestBytes)
         await _demanded.Task;
     }
 
-    /// <param name="offer">With its bytes; null withdraws the announcement.</param>
+    /// <param name="offer">The offer with its bytes. Null withdraws the announcement.</param>
     public void Complete(Offer? offer)
     {
         _demanded.TrySetResult();

@@ -12,20 +12,21 @@ internal static class BacklogReports
 {
     public static readonly TimeSpan StoreEvery = TimeSpan.FromSeconds(15);
 
-    /// <summary>Younger data is in transit, which a healthy fleet always has.</summary>
+    /// <summary>Younger data counts as in transit, not as overdue. A healthy fleet always has some.</summary>
     private const int TransitMsMax = 30_000;
 
     private const int KeepingUpMsMax = 5000;
 
-    /// <summary>In an outage, every report of every host has a new size. Smaller changes than this are not stored.
-    /// </summary>
+    /// <summary>The minimum relative change that is stored. In an outage, every report of every host has a new
+    /// size.</summary>
     private const double ChangeMin = 0.1;
 
     /// <returns>The whole backlog if some of it is overdue; otherwise 0.</returns>
     public static long SumOverdue(NodeState state) =>
         state.Lanes.Any(lane => lane.BacklogBytes > 0 && lane.OldestAgeMs > TransitMsMax) ? Sum(state.Lanes) : 0;
 
-    /// <summary>A host that says goodbye still delivers what the lanes hold that keep up.</summary>
+    /// <summary>Sums the backlog that a node leaves behind. After a goodbye, lanes that keep up are excluded, because
+    /// the host still delivers them.</summary>
     public static long SumLeft(Member member) => Sum(member.State.Lanes
         .Where(lane => member.Condition != MemberCondition.Left || !LaneStates.IsHealthy(LaneStates.Parse(lane.State))
             || lane.OldestAgeMs > KeepingUpMsMax));
@@ -54,7 +55,8 @@ internal static class BacklogReports
         return new ClusterDecision { AtMs = stored.AtMs + 1, Enrolled = record };
     }
 
-    /// <summary>Whether a decision differs from the stored one only as a result of <see cref="Update"/> does.</summary>
+    /// <summary>Whether a decision differs from the stored one only in the fields that <see cref="Update"/>
+    /// changes.</summary>
     public static bool IsUpdate(ClusterDecision decision, ClusterDecision? stored)
     {
         if (decision.Enrolled is not { Status: HostStatus.Alive } record || stored?.Enrolled is null) return false;

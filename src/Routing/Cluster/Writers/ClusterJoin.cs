@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>What Akka says of the writer's current actor system.</summary>
+/// <summary>The Akka cluster status of the writer's current actor system.</summary>
 internal enum SystemStatus
 {
     /// <summary>In no cluster.</summary>
@@ -16,7 +16,8 @@ internal enum SystemStatus
 }
 
 /// <summary>Everything that a writer knows after it has asked the other writers once.</summary>
-/// <param name="Answers">Of the writers that have answered. A load balancer can add this writer's own.</param>
+/// <param name="Answers">The introductions of the writers that have answered. Through a load balancer, this writer's
+/// own can be among them.</param>
 /// <param name="Asked">The number of addresses that were asked.</param>
 internal sealed record JoinFacts(
     Introduction Self, SystemStatus Status, IReadOnlyList<Introduction> Answers, int Asked);
@@ -30,7 +31,8 @@ internal enum JoinState
     Joining,
     Member,
 
-    /// <summary>A member whose view contradicts a better one, while Akka has time to settle that.</summary>
+    /// <summary>The writer is a member, but another writer reports a better cluster. Akka gets time to resolve
+    /// that.</summary>
     Disputed,
 }
 
@@ -41,13 +43,14 @@ internal enum JoinState
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class ClusterJoin
 {
-    /// <summary>The longest pause between two rounds of questions.</summary>
+    /// <summary>The longest pause between two rounds of querying the other writers.</summary>
     public static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a writer leaves the founding of a cluster to one with a lower id.</summary>
+    /// <summary>How long a writer waits for a writer with a lower id to found the cluster.</summary>
     public static readonly TimeSpan FoundWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>Akka needs about 17 s to detect and remove a member that has gone.</summary>
+    /// <summary>How long a dispute may last. Akka needs about 17 s to detect and remove a member that has
+    /// gone.</summary>
     public static readonly TimeSpan DisputeWithin = TimeSpan.FromSeconds(20);
 
     /// <summary>How long one actor system tries to join. A cluster that has removed it quarantines it, so it can never
@@ -59,8 +62,8 @@ internal sealed class ClusterJoin
 
     private TimeSpan _enteredAt;
     private Introduction? _target; // a member of the cluster that this actor system has asked to join
-    private List<string> _seeds = []; // all that it has asked
-    private int _timeouts; // of joins, in a row
+    private List<string> _seeds = []; // all seeds that it has tried
+    private int _timeouts; // consecutive join timeouts
     private string[] _members = [];
     private int _waits; // since the state or the members changed
 
@@ -73,7 +76,7 @@ internal sealed class ClusterJoin
         Enter(JoinState.Searching, now);
     }
 
-    /// <param name="now">Of a monotonic clock.</param>
+    /// <param name="now">The time on a monotonic clock.</param>
     public JoinStep Next(JoinFacts facts, TimeSpan now)
     {
         if (facts.Status == SystemStatus.Ended) return new JoinStep.Restart(RestartReason.Downed);
@@ -139,7 +142,8 @@ internal sealed class ClusterJoin
         return new JoinStep.Join(seeds);
     }
 
-    /// <summary>Any member can admit a writer, so one closed port does not keep it out.</summary>
+    /// <summary>Lists all answering members of the cluster as seeds. Any member can admit a writer, so one closed port
+    /// does not keep it out.</summary>
     private static List<string> ListSeeds(Introduction self, Introduction member, List<Introduction> others) =>
     [
         .. others.Where(ClusterChoice.IsMember)

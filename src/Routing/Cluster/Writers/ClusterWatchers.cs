@@ -7,8 +7,8 @@ using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Remembers which hosts watch a Kubernetes cluster. The chart's watcher is an ephemeral host, which retires
-/// when it goes, but its cluster stays expected. Any thread.</summary>
+/// <summary>Remembers which hosts watch a Kubernetes cluster. The Helm chart's watcher is an ephemeral host, which
+/// retires when it departs, but its cluster is still expected to be watched. Thread-safe.</summary>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class ClusterWatchers
 {
@@ -109,7 +109,8 @@ internal sealed class ClusterWatchers
             other.Id == id || (other.Name == former.Name && (id.Length == 0 || other.Id.Length == 0))));
     }
 
-    /// <summary>One millisecond later, so that it loses against what another writer has recorded meanwhile.</summary>
+    /// <summary>Replaces the watch in a host's record. The change is dated one millisecond later, so that it loses
+    /// against anything that another writer has recorded meanwhile.</summary>
     private void Replace(ClusterDecision stored, ClusterWatch? watch)
     {
         if (Equals(watch, stored.Enrolled.Watch)) return;

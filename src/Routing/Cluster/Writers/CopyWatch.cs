@@ -5,13 +5,14 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Notices another process with this writer's id. A copy has the original's address among its own present or
-/// former ones, so it calls those. A writer that was only moved or restored gets no answer there. Any thread.</summary>
+/// <summary>Detects another process with this writer's id. A copy has the original's address among its present or
+/// former addresses, so each writer calls those. A writer that was only moved or restored gets no answer there.
+/// Thread-safe.</summary>
 internal sealed class CopyWatch(TimeProvider time)
 {
     private const int UptimePerPause = 10;
 
-    /// <summary>A copy that has not been heard for so long is gone.</summary>
+    /// <summary>A copy that has not responded for this long counts as gone.</summary>
     public static readonly TimeSpan ShownFor = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(5);
@@ -20,10 +21,10 @@ internal sealed class CopyWatch(TimeProvider time)
     private readonly Signal _met = new();
     private volatile Sighting? _last;
 
-    /// <summary>The process at this address has sent its <see cref="OpenAlerts"/>.</summary>
+    /// <summary>Raised when the copy at an address has sent its <see cref="OpenAlerts"/>.</summary>
     public event Action<string, ByteString>? AlertsHeard;
 
-    /// <summary>Gives the encoded <see cref="OpenAlerts"/> of this writer; null unless it evaluates.</summary>
+    /// <summary>Returns the encoded <see cref="OpenAlerts"/> of this writer; null unless it is the evaluator.</summary>
     public Func<ByteString?> ReadAlerts { get; set; } = () => null;
 
     /// <summary>The address that the other process advertises; null if none has been heard lately.</summary>
@@ -31,7 +32,8 @@ internal sealed class CopyWatch(TimeProvider time)
 
     public Fault? Fault => _last is { } last && last.Until.Left > TimeSpan.Zero ? last.Fault : null;
 
-    /// <summary>Takes an introduction, whichever of the two has called.</summary>
+    /// <summary>Checks whether an introduction comes from a copy of this writer, regardless of which side
+    /// called.</summary>
     public void Compare(Introduction self, Introduction other)
     {
         if (other.Id != self.Id || other.Incarnation == self.Incarnation) return;
@@ -63,7 +65,7 @@ internal sealed class CopyWatch(TimeProvider time)
         var startedAt = time.GetTimestamp();
         while (true)
         {
-            // The original is often switched off for the copy, and returns some time after it.
+            // Keep checking: the original is often shut down while it is copied, and starts again some time later.
             var pause = Fault is null ? time.GetElapsedTime(startedAt) / UptimePerPause : PauseMin;
             await _met.WaitAsync(new(Math.Clamp(pause.Ticks, PauseMin.Ticks, PauseMax.Ticks)), time, cancel);
 

@@ -4,15 +4,16 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>What operators have decided, as one writer knows it: paused lanes, limits of tenants, enrolled and revoked
-/// hosts. Writers that have heard the same decisions have the same table, in whatever order they came. Any
-/// thread.</summary>
+/// <summary>One writer's table of cluster decisions, such as paused lanes, tenant limits, and enrolled and revoked
+/// hosts. Writers that have received the same decisions have the same table, regardless of their order.
+/// Thread-safe.</summary>
 internal sealed class Decisions(TimeProvider time)
 {
-    /// <summary>Gossip sends a group whole. In so many, that of 100,000 hosts has 100 KiB.</summary>
+    /// <summary>The number of groups into which decisions are split. Gossip sends whole groups; with 100,000 hosts,
+    /// each has 100 KiB.</summary>
     public const int GroupCount = 64;
 
-    /// <summary>A further rollout replaces the records of the oldest.</summary>
+    /// <summary>The number of rollouts that are kept. A new rollout replaces the records of the oldest.</summary>
     public const int RolloutsMax = 50;
 
     /// <summary>A writer accepts calls of up to 128 KiB.</summary>
@@ -21,10 +22,11 @@ internal sealed class Decisions(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ClusterDecision> _all = new(StringComparer.Ordinal);
 
-    /// <summary>A decision has come in force. Not under a lock.</summary>
+    /// <summary>Raised outside the lock when a decision has taken effect.</summary>
     public event Action<ClusterDecision>? Changed;
 
-    /// <summary>A host's record is removed. Under the lock, so that a new record cannot overtake it.</summary>
+    /// <summary>Raised when a host's record is removed. It runs under the lock, so that a new record cannot overtake
+    /// it.</summary>
     public event Action<ClusterDecision>? Expired;
 
     public IReadOnlyList<ClusterDecision> All
@@ -35,7 +37,7 @@ internal sealed class Decisions(TimeProvider time)
         }
     }
 
-    /// <summary>What it is about.</summary>
+    /// <summary>Returns the key of a decision, such as <c>host/ID</c>. Only one decision per subject is kept.</summary>
     public static string SubjectOf(ClusterDecision decision) => decision.WhatCase switch
     {
         ClusterDecision.WhatOneofCase.Lane => $"lane/{decision.Lane.Id}",
@@ -47,27 +49,28 @@ internal sealed class Decisions(TimeProvider time)
         ClusterDecision.WhatOneofCase.Action => $"action/{decision.Action.WriterId}/{decision.Action.Place}",
         ClusterDecision.WhatOneofCase.Success => $"success/{decision.Success.Key}",
         ClusterDecision.WhatOneofCase.Expired => HostExpiry.GetSubject(decision.Expired.Group),
-        // One for each state, so that the progress of a rollout never overwrites its rollback.
+        // One subject per state, so that the progress of a rollout never overwrites its rollback.
         ClusterDecision.WhatOneofCase.Rollout =>
             $"rollout/{decision.Rollout.Number % RolloutsMax}/{(int)decision.Rollout.State}",
         ClusterDecision.WhatOneofCase.Moved =>
             $"moved/{decision.Moved.From}{(decision.Moved.HasTenant ? $"/{decision.Moved.Tenant}" : "")}",
-        _ => $"newer/{decision.AtMs}", // of a later version: it is kept and passed on
+        _ => $"newer/{decision.AtMs}", // from a later version: kept and passed on
     };
 
-    /// <param name="other">About the same subject; null: there is none.</param>
+    /// <param name="other">A decision about the same subject, or null if there is none.</param>
     public static bool Wins(ClusterDecision one, ClusterDecision? other)
     {
         if (other is null) return true;
         var order = (IsRevocation(one), one.AtMs).CompareTo((IsRevocation(other), other.AtMs));
-        // Of two in the same millisecond all writers have to choose the same.
+        // Break ties within one millisecond deterministically, so that all writers choose the same decision.
         return order > 0
             || (order == 0 && !one.Equals(other) && string.CompareOrdinal(one.ToString(), other.ToString()) > 0);
     }
 
     public static int GetGroup(string subject) => (int)(Crc32C.Of(Encoding.UTF8.GetBytes(subject)) % GroupCount);
 
-    /// <summary>An expiry travels with the records that it covers.</summary>
+    /// <summary>Returns the gossip group of a decision. An expiry is in the same group as the records that it
+    /// covers.</summary>
     public static int GetGroup(ClusterDecision decision) => decision.Expired?.Group ?? GetGroup(SubjectOf(decision));
 
     /// <summary>Splits decisions into lists that each fit into one message. There is at least one list.</summary>
@@ -99,7 +102,8 @@ internal sealed class Decisions(TimeProvider time)
 
     public bool IsRevoked(string host) => Find($"host/{host}")?.Revoked is not null;
 
-    /// <summary>An operator's word, now. Whatever the clocks say, it is later than what the operator knew.</summary>
+    /// <summary>Makes a decision now. It is dated after the previous decision about its subject, even if that came from
+    /// a clock that was ahead.</summary>
     public ClusterDecision Decide(ClusterDecision decision)
     {
         decision.AtMs = Math.Max(
@@ -108,8 +112,8 @@ internal sealed class Decisions(TimeProvider time)
         return decision;
     }
 
-    /// <summary>Takes a decision that this writer has just made. If it is a host's record, it is dated after the expiry
-    /// of the host's group, which can come from a clock that was ahead.</summary>
+    /// <summary>Merges a decision that this writer has just made. A host's record is dated after the expiry of the
+    /// host's group, which can come from a clock that was ahead.</summary>
     public void MergeNew(ClusterDecision decision)
     {
         var expiry = decision.Enrolled is null ? null : Find(HostExpiry.GetSubject(GetGroup(decision)));
@@ -117,8 +121,8 @@ internal sealed class Decisions(TimeProvider time)
         Merge(decision);
     }
 
-    /// <summary>Takes a decision from the journal or from another writer.</summary>
-    /// <param name="decision">Not changed afterwards.</param>
+    /// <summary>Merges a decision from the journal or from another writer.</summary>
+    /// <param name="decision">Must not be changed afterwards.</param>
     public void Merge(ClusterDecision decision)
     {
         var subject = SubjectOf(decision);

@@ -9,7 +9,7 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>The lanes of all hosts for one endpoint and tenant.</summary>
-/// <param name="Endpoint">As hosts know it.</param>
+/// <param name="Endpoint">The opaque name by which hosts know the endpoint.</param>
 internal sealed record EndpointPath(string Destination, string Endpoint, string Tenant)
 {
     public static EndpointPath Create(SlotKey key) => new(key.Destination, key.Endpoint, key.Tenant);
@@ -32,15 +32,17 @@ internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peer
     private long? _returnedAt;
     private int _moves;
 
-    /// <summary>The address of the writer that has the lanes; null while they are here.</summary>
+    /// <summary>The address of the writer to which the lanes are rerouted; null while this writer serves
+    /// them.</summary>
     public string? Target => _target;
 
-    /// <summary>Null while the lanes are here.</summary>
+    /// <summary>The fault that reports the rerouting; null while this writer serves the lanes.</summary>
     public Fault? Fault => _target is { } target ? _fault?.With("writer", target) : null;
 
     public bool MayRelapse => _returnedAt is { } at && _time.GetElapsedTime(at) < RelapseWithin;
 
-    /// <param name="serveFor">Longer than the time until the next review.</param>
+    /// <param name="serveFor">How long the other writer is asked to serve the lanes. It must outlast the time until the
+    /// next review.</param>
     public async Task ReviewAsync(TimeSpan serveFor, CancellationToken cancel)
     {
         var endpoint = intake.FindEndpoint(path.Destination, path.Endpoint);
@@ -80,10 +82,10 @@ internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peer
         if (_passesSince is { } since && _time.GetElapsedTime(since) >= Probation.Delay(_moves)) return false;
         var answer = await AskAsync(target, serveFor, cancel);
 
-        // A failed relay leaves offers here.
+        // Close the slots again, because a failed relay leaves offers on this writer.
         if (answer.State == PathState.Working) intake.Close(path);
 
-        // While both writers fail, the endpoint is probably down, and that moves nothing.
+        // If both writers fail, the endpoint is probably down, so the lanes stay where they are.
         return answer.IsAvailable && (answer.State == PathState.Working || _passesSince is null);
     }
 

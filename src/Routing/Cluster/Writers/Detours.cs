@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>Watches the endpoints and tenants for which this writer makes no progress, and serves those that other
-/// writers have rerouted here. It does nothing while offers finish. Any thread.</summary>
+/// writers have rerouted here. It does nothing while offers finish. Thread-safe.</summary>
 /// <remarks>A detour only changes where offers are sent. Leases keep that safe.</remarks>
 internal sealed class Detours(Intake intake)
 {
@@ -58,12 +58,12 @@ internal sealed class Detours(Intake intake)
         }
     }
 
-    /// <summary>Follows the progress of a slot by what its hosts are told.</summary>
+    /// <summary>Tracks the progress of a slot from the messages that are sent to its hosts.</summary>
     public void Observe(Slot slot, WriterMessage message)
     {
         if (message.Waits || message.Heartbeat)
         {
-            // A push that has not timed out yet has no trouble. Pauses, limits and rejections are no stall.
+            // A push that has not timed out yet has no trouble. Pauses, limits and rejections do not count as stalls.
             var trouble = slot.Trouble;
             if (trouble is null || EndpointTest.IsReroutable(trouble.Fault?.Kind)) NoteWaiting(slot.Key);
             else EndStall(slot.Key);
@@ -113,7 +113,7 @@ internal sealed class Detours(Intake intake)
                 watch.Detour ??= new Detour(watch.Path, intake, peers);
                 watch.ReviewedAt = _time.GetTimestamp();
                 watch.Review = watch.Detour.ReviewAsync(serveFor, cancel);
-                await previous; // it has ended, and a fault of it goes to the supervisor
+                await previous; // already complete; rethrows its fault to the supervisor
             }
         }
     }

@@ -6,10 +6,10 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Makes what hosts are told: the addresses of all writers, and opaque names for the endpoints of all known
-/// writers. So an endpoint misses nothing while the writers are reconfigured or restarted one by one. Any
-/// thread.</summary>
-/// <param name="hide">As for <see cref="Intake"/>.</param>
+/// <summary>Builds the fleet directory for hosts: the addresses of all writers, and opaque names for the endpoints of
+/// all known writers. An endpoint therefore misses no data while the writers are reconfigured or restarted one by one.
+/// Thread-safe.</summary>
+/// <param name="hide">Returns the opaque name of an endpoint, from its destination and its real name.</param>
 internal sealed class Directories(Intake intake, KnownWriters known, Func<string, string, string> hide)
 {
     // A tenants_file in a Kubernetes Secret takes this long to reach all pods.
@@ -23,7 +23,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     private (Fault Fault, TimeSpan Grace)? _disagreement;
     private int _refreshes; // requested since the running one began
 
-    /// <summary>The directory is another one now. Not under a lock.</summary>
+    /// <summary>Raised outside the lock when the directory has changed.</summary>
     public event Action? Changed;
 
     public KnownWriters Known => known;
@@ -45,7 +45,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     public bool HasHostPolicies => Array.Exists(_entries, entry => entry.Policy
         is { DropsOldest: true } or { BacklogBytesMax: > 0 } or { OtherTenants: (uint)TenantRule.Skip });
 
-    /// <returns>Ids of the other writers that have the slot's endpoint, where this one has not.</returns>
+    /// <returns>The ids of the other writers that have the slot's endpoint. Empty if this writer has it.</returns>
     public IReadOnlyList<string> OthersWith(SlotKey key) =>
         intake.FindEndpoint(key.Destination, key.Endpoint) is not null ? []
         : [.. Others.Where(one => one.Endpoints.Any(it => Hide(it) == key.Endpoint)).Select(one => one.Id)];
@@ -53,7 +53,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     public bool Defines(string destination) =>
         DestinationMatch.Find(destination, _entries.Select(entry => entry.Destination)) is not null;
 
-    /// <returns>The endpoint's own name, for operators; null where no writer has or had it.</returns>
+    /// <returns>The endpoint's real name, for operators; null if no writer has or had it.</returns>
     public (string Destination, string Name)? Reveal(string hidden) =>
         _shown.TryGetValue(hidden, out var shown) ? shown : null;
 
@@ -68,7 +68,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
         }
     }
 
-    /// <param name="ownEndpoints">Names that a host has from its own configuration. It is told whose they are.</param>
+    /// <param name="ownEndpoints">The endpoint names from a host's own configuration. Each is added as a former name of
+    /// the matching endpoint.</param>
     public FleetDirectory For(IReadOnlyCollection<string> ownEndpoints)
     {
         lock (_gate)
@@ -111,14 +112,15 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
 
     private string Hide(KnownEndpoint endpoint) => hide(endpoint.Destination, endpoint.Name);
 
-    /// <summary>Its own decisions call it again, so one caller runs all rounds.</summary>
+    /// <summary>Updates the directory. Its own decisions call it reentrantly, so the first caller runs all
+    /// rounds.</summary>
     private void Refresh()
     {
         if (Interlocked.Increment(ref _refreshes) > 1) return;
         for (var requested = 1; requested > 0; requested = Interlocked.Add(ref _refreshes, -requested))
         {
             var destinations = intake.Destinations;
-            if (intake.IsStopping) continue; // it gives up its endpoints, and the fleet does not
+            if (intake.IsStopping) continue; // a stopping writer drops its endpoints, but the fleet keeps them
             Decide(destinations);
             if (Publish(destinations)) Changed?.Invoke();
         }
@@ -131,7 +133,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
             Destination = one.Key, Name = it.Name,
             Policy = EndpointPolicies.Create(hide(one.Key, it.Name), one.Value.GetTenants(it.Name), it.Backlog),
         })));
-        // This writer has replaced it, with a new storage folder.
+        // A stopped writer with this address has been replaced by this one, with a new storage folder.
         foreach (var writer in Others.Where(one => one.Address == known.Self.Address && !known.IsRunning(one.Id)))
             known.Forget(writer);
 
@@ -188,7 +190,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
         }
     }
 
-    /// <summary>A host that was offline during several moves gets the last target.</summary>
+    /// <summary>Adds the backlog moves to the entries. Chains of moves are followed, so a host that was offline gets
+    /// the final target.</summary>
     private static void AddMoves(Dictionary<string, DirectoryEntry> entries, List<BacklogMoved> moves)
     {
         foreach (var move in moves.Where(one => !entries.ContainsKey(one.From)))

@@ -6,12 +6,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Fragments of many hosts are joined without being encoded again. So each has to stand by itself: a Snappy
-/// copy that reaches before its block would read another host's lines, and a field that is longer than its message
-/// would swallow them.</summary>
+/// <summary>Checks that a fragment is self-contained, because fragments of many hosts are concatenated without being
+/// encoded again. A Snappy copy that reaches before its block would read another host's lines, and a field that is
+/// longer than its message would swallow them.</summary>
 internal static class FragmentCheck
 {
-    /// <returns>Null when it may be joined with others.</returns>
+    /// <returns>The defect; null if the fragment can safely be concatenated with others.</returns>
     public static string? FindFault(Fragment fragment)
     {
         var facts = fragment.Facts;
@@ -24,7 +24,7 @@ internal static class FragmentCheck
                 return "it is not a self-contained Snappy block";
             var kind = FragmentKinds.Of(fragment.Key.Destination);
             if (!RequestParts.TryCount(kind, request, out _)) return "it is not a complete request";
-            // Its push needs them, and would decode it again.
+            // Keep the stream elements, so that the push does not decode the fragment again.
             if (kind == FragmentKind.LokiPush) fragment.Elements = StreamElement.List(request);
             return null;
         }

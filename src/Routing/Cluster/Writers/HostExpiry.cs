@@ -14,13 +14,13 @@ internal static class HostExpiry
 
     public static string GetSubject(int group) => $"expired/{group}";
 
-    /// <summary>An expiry also covers records that its writer has never received, as after a long partition. That must
-    /// not hide a permanent host, so its record stays even after it has retired. A revocation stays too, or the host
-    /// could enrol again with its token file.</summary>
+    /// <summary>Whether an expiry may remove the record. An expiry also covers records that its writer never received,
+    /// as after a long partition, and must not hide a permanent host. A revocation stays too, or the host could enrol
+    /// again with its token file.</summary>
     public static bool IsRemovable(ClusterDecision record) =>
         record.Enrolled is { Lifetime: not HostLifetime.Permanent, WasPermanent: false };
 
-    /// <param name="find">Gives the decision about a subject, or null.</param>
+    /// <param name="find">Returns the decision about a subject, or null.</param>
     public static bool IsVoid(ClusterDecision record, Func<string, ClusterDecision?> find)
     {
         if (!IsRemovable(record)) return false;
@@ -37,7 +37,8 @@ internal static class HostExpiry
         var byExpiry = records.ToLookup(isExpired);
         if (!byExpiry.Contains(true)) return null;
 
-        // Not the clock: a writer that was down for a year says nothing about the hosts of that year.
+        // Use the records' times, not the clock: a writer that was down for a year knows nothing about that year's
+        // hosts.
         var untilMs = Math.Max(byExpiry[true].Max(record => record.AtMs), before?.Expired.UntilMs ?? 0);
         var kept = byExpiry[false].Where(record => record.AtMs <= untilMs)
             .Select(record => new KeptHost { Id = record.Enrolled.Id, AtMs = record.AtMs })
@@ -50,7 +51,8 @@ internal static class HostExpiry
     }
 
     /// <summary>Combines two expiries of one group into one that covers every record which either covers.</summary>
-    /// <returns>The winner of the two if it does that already; otherwise a decision that wins over both.</returns>
+    /// <returns>The winning expiry if it already covers all of them; otherwise a new decision that wins over
+    /// both.</returns>
     public static ClusterDecision Combine(ClusterDecision one, ClusterDecision other)
     {
         var (winner, loser) = Decisions.Wins(one, other) ? (one, other) : (other, one);

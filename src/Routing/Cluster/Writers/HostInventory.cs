@@ -9,8 +9,8 @@ namespace Weir.Routing.Cluster.Writers;
 
 // Not split: the status of a host follows from its record and from the writers that are expected, under one lock.
 /// <summary>The status of every enrolled host. Changes of status are decisions, so every writer stores them. Of the
-/// reports in between, only overdue data is stored. A host that this writer hears is alive, whatever its record says.
-/// Any thread.</summary>
+/// reports in between, only overdue data is stored. A host that is reporting to this writer is alive, whatever its
+/// record says. Thread-safe.</summary>
 internal sealed class HostInventory : IHostInventory
 {
     /// <summary>The life of a certificate, and a month for wrong clocks.</summary>
@@ -26,16 +26,16 @@ internal sealed class HostInventory : IHostInventory
     /// <summary>The writers that have started and have not stopped cleanly: their names, by id.</summary>
     private readonly ConcurrentDictionary<string, string> _expectedWriters = new(StringComparer.Ordinal);
 
-    /// <summary>When each of those was last connected after an absence.</summary>
+    /// <summary>When each expected writer last reconnected after an absence.</summary>
     private readonly ConcurrentDictionary<string, long> _returnedAt = new(StringComparer.Ordinal);
 
     /// <summary>Ids of the writers that are not forgotten.</summary>
     private readonly ConcurrentDictionary<string, bool> _writers = new(StringComparer.Ordinal);
 
     private volatile Members? _members;
-    private long _readyAt; // 0: hosts cannot connect yet
+    private long _readyAt; // 0 until hosts can connect
 
-    /// <param name="decisions">Still empty.</param>
+    /// <param name="decisions">Must still be empty.</param>
     public HostInventory(Decisions decisions, TimeProvider time)
     {
         (_decisions, _time) = (decisions, time);
@@ -64,7 +64,7 @@ internal sealed class HostInventory : IHostInventory
 
     public StoredLedgers Ledgers { get; }
 
-    /// <summary>Gives the address of another process with this writer's id; null if there is none.</summary>
+    /// <summary>Returns the address of another process with this writer's id; null if there is none.</summary>
     public Func<string?> FindCopy { get; init; } = () => null;
 
     public bool IsLoaded => Volatile.Read(ref _readyAt) != 0;
@@ -77,7 +77,7 @@ internal sealed class HostInventory : IHostInventory
     public IEnumerable<ClusterDecision> Records =>
         _decisions.All.Where(record => record is not { Enrolled: null, Revoked: null } && !IsExpired(record));
 
-    /// <summary>Hosts have had the time to reconnect since this writer started.</summary>
+    /// <summary>Whether hosts have had enough time to reconnect since this writer started.</summary>
     private bool HasHeardAll => Volatile.Read(ref _readyAt) is var at and not 0
         && _time.GetElapsedTime(at) >= MembershipLimits.HeardAgainWithin;
 
@@ -93,11 +93,11 @@ internal sealed class HostInventory : IHostInventory
         members.Inventory = this;
     }
 
-    /// <summary>The writer has the cluster's decisions and accepts hosts.</summary>
+    /// <summary>Call it when the writer has loaded the cluster's decisions and accepts hosts.</summary>
     public void NoteReady()
     {
         Volatile.Write(ref _readyAt, _time.GetTimestamp());
-        // Other writers passed on their hosts meanwhile.
+        // Record the hosts whose states other writers have forwarded meanwhile.
         foreach (var member in _members?.All ?? [])
             if (member is { IsWriter: false, IsLive: true }) Record(member);
     }
@@ -183,7 +183,7 @@ internal sealed class HostInventory : IHostInventory
             };
         }
 
-        // It went while no writer was there to record that.
+        // If the record says Alive, the host departed while no writer was there to record that.
         var status = record.Status != HostStatus.Alive ? record.Status
             : HasHeardAll ? HostStatus.Missing : HostStatus.Unknown;
         if (IsRetiring(record, status)) status = HostStatus.Retired;
@@ -250,7 +250,7 @@ internal sealed class HostInventory : IHostInventory
         }
     }
 
-    /// <summary>The host has exited at its start, because of an error in its configuration.</summary>
+    /// <summary>Records that a host has exited at startup because of a configuration error.</summary>
     public void RecordFailedStart(string id, string error)
     {
         lock (_gate)
@@ -294,7 +294,7 @@ internal sealed class HostInventory : IHostInventory
 
     /// <summary>Retires a host, which acknowledges the loss of its backlog. If it returns, it is listed again.
     /// </summary>
-    /// <returns>Null when it is revoked, and so retired already.</returns>
+    /// <returns>Null if the host is revoked, and so already retired.</returns>
     public ClusterDecision? Forget(string id)
     {
         lock (_gate)
@@ -333,7 +333,7 @@ internal sealed class HostInventory : IHostInventory
     {
         if (record.StartedAtMs != before.StartedAtMs)
             return record.Status == HostStatus.Alive || record.StartedAtMs > before.StartedAtMs;
-        // A writer of 0.7.0, which was first, records neither of these.
+        // A writer of 0.7.0 may have recorded the host first, without these two fields.
         var isMoreComplete = record.HasHasStore != before.HasHasStore
             || !record.GrantedTenants.Equals(before.GrantedTenants);
         if (isMoreComplete && record.Status == HostStatus.Alive) return true;

@@ -4,16 +4,16 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>What a writer knows of the lanes of hosts: which have a call, and the last outcome of each. So a lost
-/// answer is given again, not pushed again. Any thread.</summary>
+/// <summary>Tracks the lanes of hosts on a writer: which have an open call, and the last outcome of each. If a host
+/// misses an outcome, it is sent again without another push. Thread-safe.</summary>
 internal sealed class HostLanes
 {
-    // What an outcome takes besides its dead letters, and for each fragment.
+    // The estimated memory of an outcome without its dead letters, and of each fragment name.
     private const int OutcomeBytes = 400;
     private const int FragmentBytes = 24;
 
-    /// <summary>Fragments that are remembered from before a lane's last outcome: a host that is killed forgets its
-    /// latest acknowledgements. If it offers older ones again, it waits for the lease.</summary>
+    /// <summary>How many fragments from before a lane's last outcome are remembered, because a killed host forgets its
+    /// latest acknowledgements. If it offers even older fragments again, it waits for the lease.</summary>
     private const int EarlierFragmentsMax = 64;
 
     private const int SideUploadsMax = 2;
@@ -30,7 +30,7 @@ internal sealed class HostLanes
     {
         var key = new Key(host, proposal.Destination, proposal.Endpoint, proposal.Tenant, proposal.Partition);
 
-        // On a slow link, the uploads of side lanes must not take all turns of their host.
+        // On a slow link, side lanes must not use all upload slots of their host.
         var sender = proposal.IsSide ? $"{host} side" : host;
         var uploadsMax = proposal.IsSide ? SideUploadsMax : Calls.OfferLimits.UploadsMax;
         lock (_gate) return new Use(this, key, sender, Share(_turns, key, 1), Share(_uploads, sender, uploadsMax));
@@ -65,23 +65,24 @@ internal sealed class HostLanes
 
         public ByteGate Uploads => uploads;
 
-        /// <summary>Waits until the offer before has ended. That of a call which broke ends at once, or with its
-        /// push.</summary>
+        /// <summary>Waits until the lane's previous offer has ended. The offer of a broken call ends at once, or when
+        /// its push does.</summary>
         public async Task AwaitTurnAsync(CancellationToken cancel)
         {
             await turn.EnterAsync(0, cancel);
             _hasTurn = true;
         }
 
-        /// <returns>The outcome, when the proposal begins with the very fragments that were finished last.</returns>
+        /// <returns>The remembered outcome if the proposal begins with exactly the fragments that were finished last;
+        /// otherwise null.</returns>
         public Outcome? Recall(Proposal proposal) =>
             Last is { } last
                 && proposal.Fragments.Take(last.Finished.Length).Select(NameOf).SequenceEqual(last.Finished)
                 ? Outcome.Parser.ParseFrom(last.Outcome) : null;
 
-        /// <summary>Whether this writer has finished the fragments, so that no other one has reason to push them.
-        /// A host that has restarted may propose them in other groups. Ids are no watermark: a backlog that is moved
-        /// into the lane has lower ones.</summary>
+        /// <summary>Whether this writer has finished the fragments, so that no other writer has a reason to push them.
+        /// A restarted host may propose them in other groups. Ids cannot serve as a watermark: a backlog that is moved
+        /// into the lane has lower ids.</summary>
         public bool HasFinished(Proposal proposal) =>
             Last is { } last && !proposal.Fragments.Select(NameOf).Except(last.Earlier.Concat(last.Finished)).Any();
 
@@ -91,7 +92,7 @@ internal sealed class HostLanes
             FragmentName[] earlier = Last is { } last ? [.. last.Earlier, .. last.Finished] : [];
             if (earlier.Length > EarlierFragmentsMax) earlier = earlier[^EarlierFragmentsMax..];
             FragmentName[] finished = [.. proposal.Fragments.Take(outcome.Finished.Count).Select(NameOf)];
-            var encoded = outcome.ToByteArray(); // a tenth of the object and its lists
+            var encoded = outcome.ToByteArray(); // a tenth of the size of the object and its lists
             var bytes = OutcomeBytes + (earlier.Length + finished.Length) * FragmentBytes + encoded.Length;
             var remembered = new Remembered(key, earlier, finished, encoded, bytes);
             lock (lanes._gate)
@@ -121,7 +122,7 @@ internal sealed class HostLanes
             }
         }
 
-        // A host that was set back to a copy of its spool uses ids again, for other bytes.
+        // A host whose spool was restored from a copy reuses ids for other bytes.
         private static FragmentName NameOf(ProposedFragment fragment) =>
             new(fragment.Id, fragment.Length, fragment.Checksum);
     }

@@ -10,7 +10,8 @@ namespace Weir.Routing.Cluster.Writers;
 /// that it has itself are stored, and only for tenants that it may send for.</summary>
 internal static class HostLookups
 {
-    /// <summary>The host gives up after one turn, and would take silence for a dead connection.</summary>
+    /// <summary>The time limit of a lookup. The host gives up after one turn, and would treat silence as a dead
+    /// connection.</summary>
     private static readonly TimeSpan TimeMax = OfferLimits.TurnMax - OfferLimits.LeaseMargin;
 
     public static async Task<WriterMessage> AnswerAsync(
@@ -25,7 +26,7 @@ internal static class HostLookups
         using var late = new CancellationTokenSource(TimeMax, intake.Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         var lane = new LaneKey(lookup.Destination, endpoint.Name, lookup.Tenant, 0);
-        // The tenant's metrics go again if it has no slot here.
+        // Registered only for this lookup: the tenant's metrics are removed again if it has no slot here.
         intake.Context.Events.Lanes.Add(lane.Destination, lane.Tenant);
         try
         {

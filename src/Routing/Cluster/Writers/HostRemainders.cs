@@ -7,10 +7,11 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>Finds the undelivered data that a departed host leaves behind, other than its backlog.</summary>
 internal static class HostRemainders
 {
-    /// <summary>Only lag that was already a problem counts: a busy file always has a few unread bytes.</summary>
+    /// <summary>Returns the dead letters, held lines and read lag. Only lag that was already a problem counts, because
+    /// a busy file always has a few unread bytes.</summary>
     /// <param name="state">The host's last report.</param>
     /// <param name="last">Its second goodbye; null if there was none.</param>
-    /// <returns>Null if there is nothing.</returns>
+    /// <returns>Null if the host leaves no such data.</returns>
     public static HostRemainder? Find(NodeState state, Goodbye? last)
     {
         var remainder = new HostRemainder

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>A host speaks for itself, under the name that it was enrolled with. It cannot ask other nodes, read their
-/// lines, pause a lane or pass for a writer.</summary>
+/// <summary>Restricts the messages of hosts. A host may report only on itself, under its enrolled name. It cannot query
+/// other nodes, read their lines, pause a lane or pose as a writer.</summary>
 internal static class HostRights
 {
     private static readonly Refusal OtherId = Refusals.Of("other_name",
@@ -20,8 +20,9 @@ internal static class HostRights
     public static bool IsEnrolledFor(NodeState node, string tenant) =>
         node.GrantedTenants.Count == 0 || node.GrantedTenants.Contains(tenant);
 
-    /// <summary>Takes out of a state what only a writer may say, and names its endpoints for operators.</summary>
-    /// <returns>Null when the host may send it.</returns>
+    /// <summary>Checks a host's message. In a state, it removes the fields that only a writer may set, and replaces
+    /// opaque endpoint names with the real ones.</summary>
+    /// <returns>Null if the host may send the message.</returns>
     public static Refusal? Confine(NodeMessage message, Envelope envelope, Caller host, Directories directories)
     {
         if (message.From != host.Id) return OtherId;
@@ -64,7 +65,8 @@ internal static class HostRights
         Reveal(state, directories);
     }
 
-    /// <summary>Then a lane has the same id on the host and on the writers, which pause and retry it.</summary>
+    /// <summary>Replaces the opaque endpoint names in a state with the real ones. A lane then has the same id on the
+    /// host and on the writers, which pause and retry it.</summary>
     public static void Reveal(NodeState state, Directories directories)
     {
         foreach (var lane in state.Lanes)
@@ -74,7 +76,7 @@ internal static class HostRights
             var hidden = $": {lane.Endpoint}";
             (lane.SpooledAs, lane.Endpoint) = (lane.Endpoint, shown);
             if (destination != lane.Destination) lane.PushedTo = destination;
-            // A destination begins its health with the endpoint that is in trouble.
+            // A destination's health text begins with the name of the failing endpoint.
             var revealed = $": {DisplayUrl.ShowEndpoint(shown)}";
             foreach (var troubles in (ReadOnlySpan<IList<string>>)[state.Unhealthy, state.Degraded])
                 for (var i = 0; i < troubles.Count; i++)

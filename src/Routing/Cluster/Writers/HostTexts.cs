@@ -10,8 +10,8 @@ using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>What a host is told of an endpoint's answers: no address, and nothing of other hosts' lines. The writer's
-/// log and status have the whole text.</summary>
+/// <summary>Redacts an endpoint's responses for a host, which must learn no address and nothing about other hosts'
+/// lines. The writer's log and status have the full text.</summary>
 internal static partial class HostTexts
 {
     private const string Withheld = "the response also concerns other hosts, so it is only in the writer's log";
@@ -58,7 +58,8 @@ internal static partial class HostTexts
         }
     }
 
-    /// <summary>The wording of these answers is part of the protocol, because hosts may parse them.</summary>
+    /// <summary>Removes the details from a fault. The wording of these answers is part of the protocol, because hosts
+    /// may parse them.</summary>
     private static Fault Redact(Fault fault, LaneStatus lane)
     {
         if (fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.TenantUnusable)
@@ -74,7 +75,8 @@ internal static partial class HostTexts
             : "the writer cannot push to the endpoint");
     }
 
-    /// <summary>Loki says a line about each stream that it refuses, and writes the stream as it was pushed.</summary>
+    /// <summary>Keeps only the lines of a rejection that name the letter's own streams. Loki writes one line for each
+    /// rejected stream, with its labels as they were pushed.</summary>
     private static string KeepOwn(DeadLetter letter)
     {
         var request = new byte[letter.Body.IsEmpty ? 0 : letter.Facts.UncompressedLength];

@@ -9,8 +9,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The writer of a node: its endpoints, and the slots that are open here. Any thread.</summary>
-/// <param name="hide">Gives the name by which hosts know an endpoint, from its destination and its own name.</param>
+/// <summary>The receiving side of a writer: its endpoints, and the slots that are open on it. Thread-safe.</summary>
+/// <param name="hide">Returns the opaque name by which hosts know an endpoint, from its destination and its real
+/// name.</param>
 internal sealed class Intake(
     IntakeContext context, TenantGates gates, ISlotPlacement placement, IWriterCalls calls,
     Func<string, string, string> hide, int slotCount) : IClusterWriters, IShardOwners
@@ -23,7 +24,7 @@ internal sealed class Intake(
     private volatile bool _isStopping;
     private Detours? _detours;
 
-    /// <summary>Its endpoints are others now. Not under a lock.</summary>
+    /// <summary>Raised outside the lock when the writer's endpoints are reconfigured.</summary>
     public event Action? Changed;
 
     public IntakeContext Context => context;
@@ -41,11 +42,10 @@ internal sealed class Intake(
     /// <summary>Id of this node, which is also the host of its own lines.</summary>
     public string OwnHost { get; init; } = "";
 
-    /// <summary>By the id of a host.</summary>
+    /// <summary>Returns whether the host with this id is revoked.</summary>
     public Func<string, bool> IsRevoked { get; init; } = _ => false;
 
-    /// <summary>Gives the address of another writer that has an endpoint which this one has not; null for
-    /// none.</summary>
+    /// <summary>Returns the address of another writer that has an endpoint which this one lacks, or null.</summary>
     public Func<SlotKey, string?> FindOtherWriter { get; set; } = _ => null;
 
     public IReadOnlyList<(string Destination, EndpointSettings Endpoint)> Endpoints
@@ -64,7 +64,7 @@ internal sealed class Intake(
         }
     }
 
-    /// <summary>One for each endpoint and tenant, with the worst trouble of its slots.</summary>
+    /// <summary>One status for each endpoint and tenant, with the worst state of its slots.</summary>
     public IReadOnlyList<LaneStatus> Lanes =>
     [
         .. OpenSlots().Select(slot => slot.Status).GroupBy(status => status.Lane with { Partition = 0 }).Select(lane =>
@@ -81,7 +81,8 @@ internal sealed class Intake(
             shard.Min(slot => slot.OpenedAt), 0)),
     ];
 
-    /// <summary>Slots of endpoints that have changed are closed. Their hosts offer again.</summary>
+    /// <summary>Applies a destination's settings, and closes the slots of changed endpoints. Their hosts offer
+    /// again.</summary>
     public async ValueTask ApplyAsync(string destination, DestinationSettings settings)
     {
         lock (_gate)
@@ -101,25 +102,25 @@ internal sealed class Intake(
     public ValueTask RemoveAsync(string destination, CancellationToken cancel) =>
         ApplyAsync(destination, new DestinationSettings());
 
-    /// <summary>Sends hosts to other writers from now on, and finishes the pushes that are under way. This node's own
-    /// offers are still served, until their endpoint is removed: there may be no other writer.</summary>
+    /// <summary>Redirects hosts to other writers from now on, and finishes the pushes in flight. This node's own offers
+    /// are still served until their endpoint is removed, because there may be no other writer.</summary>
     public ValueTask StopAsync()
     {
         lock (_gate) _isStopping = true;
         return CloseAsync(_ => true);
     }
 
-    /// <summary>A writer holds nothing that could wait for an endpoint that is gone.</summary>
+    /// <summary>Does nothing: a writer keeps no backlog for a removed endpoint.</summary>
     public ValueTask<long> DiscardAsync(string lane, CancellationToken cancel) => ValueTask.FromResult(0L);
 
     /// <inheritdoc cref="DiscardAsync"/>
     public ValueTask<IReadOnlyDictionary<string, int>> CountEmptyAsync(CancellationToken cancel) =>
         ValueTask.FromResult<IReadOnlyDictionary<string, int>>(new Dictionary<string, int>());
 
-    /// <summary>The cluster moves slots by itself.</summary>
+    /// <summary>Does nothing: the cluster moves slots by itself.</summary>
     public int Rebalance() => 0;
 
-    /// <summary>Lets hosts go on at once whose lane an operator has resumed.</summary>
+    /// <summary>Wakes the waiting offers at once after an operator has resumed a lane.</summary>
     public void LookAgain()
     {
         foreach (var slot in OpenSlots()) slot.LookAgain();
@@ -130,8 +131,9 @@ internal sealed class Intake(
         lock (_gate) return _endpoints.GetValueOrDefault((destination, hidden));
     }
 
-    /// <param name="endpoint">Null: this writer does not know it, and so not its own tenant.</param>
-    /// <returns>Null when the host may offer this.</returns>
+    /// <param name="endpoint">Null if this writer does not have the endpoint, and so does not know its default
+    /// tenant.</param>
+    /// <returns>Null if the host may make this offer.</returns>
     public Refusal? FindRefusal(Caller host, Proposal proposal, EndpointSettings? endpoint)
     {
         if (IsRevoked(host.Id)) return Refusals.Revoked;
@@ -140,7 +142,7 @@ internal sealed class Intake(
             ? null : Refusals.OfTenant(tenant);
     }
 
-    /// <returns>The address of another writer that owns it; null when this one is to serve it.</returns>
+    /// <returns>The address of another writer that owns the slot; null if this writer should serve it.</returns>
     public async ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel)
     {
         if (Detours.FindTarget(key) is { } target) return target;
@@ -157,7 +159,7 @@ internal sealed class Intake(
     public bool IsStoppingFor(Caller host, SlotKey key) =>
         _isStopping && (host.Id != OwnHost || FindEndpoint(key.Destination, key.Endpoint) is null);
 
-    /// <summary>Finds the slot here, or stands in for its owner.</summary>
+    /// <summary>Finds the open slot on this writer, or opens one as a stand-in for its owner.</summary>
     public bool TryServe(
         Caller host, SlotKey key, [NotNullWhen(true)] out Slot? slot, [NotNullWhen(false)] out Refusal? refusal)
     {
@@ -195,7 +197,7 @@ internal sealed class Intake(
         return slot;
     }
 
-    /// <summary>Gives the offers of a path back to their hosts. Pushes under way are finished.</summary>
+    /// <summary>Returns the offers of a path to their hosts. Pushes in flight are finished.</summary>
     public void Close(EndpointPath path)
     {
         foreach (var slot in OpenSlots().Where(slot => EndpointPath.Create(slot.Key) == path)) slot.Close();
@@ -208,7 +210,7 @@ internal sealed class Intake(
         lock (_gate)
         {
             if (_slots.GetValueOrDefault(slot.Key) == slot) _slots.Remove(slot.Key);
-            // The counters of a tenant outlive a handover, and a slot that only stood in.
+            // Keep the tenant's counters for a while after a handover, or after a stand-in slot has closed.
             if (isIdle) Release(slot.Key);
             else _closed.Enqueue((slot.Key, new Deadline(context.Time, WriterLimits.IdleMax)));
             while (_closed.TryPeek(out var first) && first.Due.Left <= TimeSpan.Zero) Release(_closed.Dequeue().Key);

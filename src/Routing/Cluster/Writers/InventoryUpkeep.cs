@@ -2,8 +2,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Keeps the inventory from growing with the past: it removes old ledger totals, and then the records of
-/// retired hosts. It also dates the departures that no writer saw.</summary>
+/// <summary>Limits the growth of the inventory: it removes old ledger totals, and later the records of retired hosts.
+/// It also dates the departures that no writer saw.</summary>
 internal sealed class InventoryUpkeep(Decisions decisions, HostInventory inventory, TimeProvider time)
 {
     /// <summary>By the first run, a restarted writer has heard from the others and from its hosts.</summary>

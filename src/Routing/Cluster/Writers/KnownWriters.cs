@@ -4,7 +4,7 @@ using Weir.Protocol.Cluster;
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>The endpoints of all writers, including those that are down, and the backlogs that have moved between
-/// endpoints. Both are decisions, so every writer stores them. Any thread.</summary>
+/// endpoints. Both are decisions, so every writer stores them. Thread-safe.</summary>
 internal sealed class KnownWriters
 {
     private const int RemovedMax = 64;
@@ -12,11 +12,12 @@ internal sealed class KnownWriters
     private const int FormerAddressesMax = 64;
 
     private readonly Decisions _decisions;
-    private readonly ConcurrentDictionary<string, bool> _subjects = new(); // a few among those of all hosts
+    // avoids scanning the decisions about all hosts
+    private readonly ConcurrentDictionary<string, bool> _subjects = new();
     private readonly ConcurrentDictionary<string, bool> _linked = new();
 
     /// <param name="self">This writer, without endpoints.</param>
-    /// <param name="decisions">Still empty.</param>
+    /// <param name="decisions">Must still be empty.</param>
     public KnownWriters(KnownWriter self, Decisions decisions)
     {
         (Self, _decisions) = (self, decisions);
@@ -28,12 +29,12 @@ internal sealed class KnownWriters
         };
     }
 
-    /// <summary>Not under a lock.</summary>
+    /// <summary>Raised outside any lock when a writer's record, its link or a backlog move has changed.</summary>
     public event Action? Changed;
 
     public KnownWriter Self { get; }
 
-    /// <summary>Forgotten writers too. They have only removed endpoints.</summary>
+    /// <summary>All writers, including forgotten ones, whose endpoints are all listed as removed.</summary>
     public List<KnownWriter> All => [.. Decided.Select(one => one.Writer).OfType<KnownWriter>()];
 
     /// <summary>The latest addresses of writers that were forgotten or have moved, unless another has them now.
@@ -53,7 +54,7 @@ internal sealed class KnownWriters
 
     public bool IsRunning(string id) => id == Self.Id || _linked.ContainsKey(id);
 
-    /// <param name="state">What another writer says of itself; null when it is gone.</param>
+    /// <param name="state">The state that the other writer has reported; null if it is gone.</param>
     public void NoteWriter(string id, NodeState? state)
     {
         if (state is null ? _linked.TryRemove(id, out _) : _linked.TryAdd(id, true)) Changed?.Invoke();
@@ -78,7 +79,7 @@ internal sealed class KnownWriters
 
     /// <summary>Records that this writer stops cleanly, so that no other one reports it as missing. Its endpoints
     /// still count.</summary>
-    /// <returns>Null when it has not announced itself.</returns>
+    /// <returns>Null if this writer has not announced itself.</returns>
     public ClusterDecision? Leave(bool hasLines = false, ServiceDigest? services = null, long lastLinesAtMs = 0)
     {
         Self.IsExpected = false;
@@ -93,7 +94,8 @@ internal sealed class KnownWriters
         return _decisions.Decide(new() { Writer = left });
     }
 
-    /// <summary>Its endpoints stop counting. If it starts again, it announces them again.</summary>
+    /// <summary>Forgets a writer, so that its endpoints no longer count. If it starts again, it announces them
+    /// again.</summary>
     public void Forget(KnownWriter writer) =>
         Announce(new KnownWriter { Id = writer.Id, Name = writer.Name, IsForgotten = true }, []);
 

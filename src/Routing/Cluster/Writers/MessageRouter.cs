@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Carries the messages of nodes on a writer. A host's state goes to all writers; a request goes to its node,
-/// over at most one other writer. Hosts may report and answer, and nothing else.</summary>
+/// <summary>Routes the messages of nodes on a writer. A host's state goes to all writers; a request goes to its node,
+/// through at most one other writer. Hosts may only report and answer.</summary>
 internal sealed class MessageRouter(string self, Directories directories, RefusalEvents refusals, TimeProvider time)
     : INodeMessages
 {
@@ -20,10 +20,10 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     /// <summary>Another writer is sent the states of all hosts at once: 100,000 of 1 KiB.</summary>
     private const long WriterOutboxBytesMax = 256L << 20;
 
-    /// <summary>All hosts of a writer together report about so often a second at the most.</summary>
+    /// <summary>The approximate maximum rate at which all hosts of a writer together report.</summary>
     private const int ReportsPerSecond = 250;
 
-    /// <summary>A report may have been on its way for some seconds.</summary>
+    /// <summary>The tolerated clock difference. It allows for a report that takes several seconds to arrive.</summary>
     private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
@@ -33,7 +33,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     private readonly HashSet<Link> _writers = [];
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
     private ByteString? _ownState;
-    private int _toldOf; // hosts, when all were last told how often to report
+    private int _toldOf; // host count when the report gap was last sent to all
 
     public int HostCount => _hosts.Count;
 
@@ -60,8 +60,8 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
 
     /// <summary>Serves a link until it ends.</summary>
-    /// <param name="peer">As its certificate says.</param>
-    /// <param name="first">What is sent before all else; null for nothing.</param>
+    /// <param name="peer">The peer's identity from its certificate.</param>
+    /// <param name="first">A message to send before all others, or null.</param>
     public async Task ServeAsync(
         ICall<LinkMessage, LinkMessage> call, Caller peer, Hello hello, LinkMessage? first, CancellationToken cancel)
     {
@@ -95,10 +95,11 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
     }
 
-    /// <summary>This writer reads no more messages: they are passed on, or dropped.</summary>
+    /// <summary>Stops delivering messages to this writer itself. Later messages are only forwarded or
+    /// dropped.</summary>
     public void StopReading() => _inbox.Writer.TryComplete();
 
-    /// <summary>Tells all hosts the directory as it is now.</summary>
+    /// <summary>Sends the current directory to all hosts.</summary>
     public void TellDirectory()
     {
         lock (_gate)
@@ -117,7 +118,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
             if (!link.Peer.IsWriter)
             {
                 _hosts.Add(link);
-                // All are told again when there are twice as many as when they were told last.
+                // Send all hosts a new report gap when their number has doubled since the last time.
                 if (_hosts.Count >= Math.Max(2 * _toldOf, ReportsPerSecond)) TellDirectory();
                 else link.Outbox.TryPost(DirectoryFor(link.OwnEndpoints));
                 return;
@@ -137,7 +138,8 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
     }
 
-    /// <summary>Two writers that dial at the same time have two links. The other one takes over the routes.</summary>
+    /// <summary>Asks a writer to resend its states on the remaining links. Two writers that dial at the same time have
+    /// two links, and the remaining one takes over the routes.</summary>
     private void Prompt(string writer)
     {
         lock (_gate)
@@ -161,7 +163,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
 
         if (wrapped.Prompt && link.Peer.IsWriter) PostStates(link);
-        if (wrapped.Envelope is not { } envelope) return; // of a later version
+        if (wrapped.Envelope is not { } envelope) return; // or a message from a later version
         if (Read(link, envelope) is not { } message) return;
         if (message.State is not null && !link.Peer.IsWriter)
         {
@@ -174,26 +176,26 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
 
         if (envelope.To.Length > 0 && envelope.To != self)
         {
-            // From a writer to a host of this one, or back. Never between two hosts, or two other writers.
+            // Forward only between a writer and a host of this one, never between two hosts or two other writers.
             lock (_gate)
                 if (_routes.LinkOf(envelope.To) is { } next && next.Peer.IsWriter != link.Peer.IsWriter)
                     next.TryPost(envelope.To, envelope.Message);
         }
         else if (Deliver(link, message) is { } bytes) await HandOnAsync(bytes);
 
-        // The host waits for this: a call that it ends itself may be reset before the writer has read it.
+        // The host waits for the writer to end the call. If it ended the call itself, a reset could lose the goodbye.
         if (message.Goodbye is { HasBacklogBytes: true } && !link.Peer.IsWriter)
             throw new CallException("the host has stopped");
     }
 
-    /// <summary>Waits while this writer is behind with what nodes say.</summary>
+    /// <summary>Queues a message for this writer, and waits while its inbox is full.</summary>
     private async ValueTask HandOnAsync(ByteString message)
     {
         while (await _inbox.Writer.WaitToWriteAsync())
             if (_inbox.Writer.TryWrite(message.Memory)) return;
     }
 
-    /// <returns>Null when the sender may not say this.</returns>
+    /// <returns>Null if the message is malformed, or the sender is not allowed to send it.</returns>
     private NodeMessage? Read(Link link, Envelope envelope)
     {
         Refusal? refusal;
@@ -212,7 +214,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         return null;
     }
 
-    /// <summary>Notes who is where, and passes on what concerns others.</summary>
+    /// <summary>Updates the routes, and forwards the message to the nodes that it concerns.</summary>
     /// <returns>The message for this writer; null when it is outdated.</returns>
     private ByteString? Deliver(Link link, NodeMessage message)
     {
@@ -238,7 +240,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         return bytes;
     }
 
-    /// <summary>A host that reports all the time is read more slowly.</summary>
+    /// <summary>Throttles a host that reports too often.</summary>
     private async ValueTask PaceAsync(Link link, CancellationToken cancel)
     {
         if (link.ReportedAt is { } at && MembershipLimits.PublishGapMin / 2 - time.GetElapsedTime(at) is var left

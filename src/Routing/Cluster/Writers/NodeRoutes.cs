@@ -5,24 +5,25 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>A call of a host or of another writer that is open.</summary>
+/// <summary>An open link to a host or another writer.</summary>
 internal sealed class Link(Caller peer, long outboxBytesMax)
 {
     public Caller Peer => peer;
 
     public Outbox Outbox { get; } = new(outboxBytesMax);
 
-    /// <summary>Of a host: see <see cref="Directories.For"/>.</summary>
+    /// <summary>The endpoints in a host's own configuration. See <see cref="Directories.For"/>.</summary>
     public IReadOnlyList<string> OwnEndpoints { get; set; } = [];
 
-    /// <summary>When the last state came over it; null: none has.</summary>
+    /// <summary>When the last state arrived on the link; null if none has.</summary>
     public long? ReportedAt { get; set; }
 
     public bool TryPost(string to, ByteString message) =>
         Outbox.TryPost(new LinkMessage { Envelope = new Envelope { To = to, Message = message } });
 }
 
-/// <summary>Over which link each node is reached, and what it said last. One caller at a time.</summary>
+/// <summary>The routing table: the link through which each node is reached, and its last state. Not
+/// thread-safe.</summary>
 internal sealed class NodeRoutes(TimeProvider time)
 {
     private readonly Dictionary<string, Route> _routes = new(StringComparer.Ordinal);
@@ -30,12 +31,13 @@ internal sealed class NodeRoutes(TimeProvider time)
 
     public enum Arrival : byte
     {
-        /// <summary>A newer state has come another way.</summary>
+        /// <summary>A newer state has already arrived by another route.</summary>
         Stale,
 
         Known,
 
-        /// <summary>A run of the node that another one had replaced still speaks: two processes have its id.</summary>
+        /// <summary>A run of the node that was replaced is still reporting, so two processes have the same
+        /// id.</summary>
         Twin,
     }
 
@@ -51,7 +53,7 @@ internal sealed class NodeRoutes(TimeProvider time)
         var isSameRun = former?.Run.HasSent(message) == true;
         if (isSameRun && message.State.Sequence < former!.Last.State.Sequence) return Arrival.Stale;
         var isTwin = !isSameRun && former?.ReplacedRun?.HasSent(message) == true;
-        // A process that has ended does not answer this; a copy does.
+        // Prompt the former run. A process that has ended does not answer, but a copy does.
         if (former is { Link.Peer.IsWriter: false } && !isSameRun && !isTwin)
             former.Link.Outbox.TryPost(new LinkMessage { Prompt = true });
         _routes[message.From] = new Route(
@@ -61,7 +63,7 @@ internal sealed class NodeRoutes(TimeProvider time)
         return isTwin ? Arrival.Twin : Arrival.Known;
     }
 
-    /// <returns>False when the node is reached over another link by now, or in another run.</returns>
+    /// <returns>False if the node is now reached through another link, or has restarted.</returns>
     public bool TryRemove(Link link, NodeMessage goodbye)
     {
         if (LinkOf(goodbye.From) != link || !_routes[goodbye.From].Run.HasSent(goodbye)) return false;
@@ -71,7 +73,7 @@ internal sealed class NodeRoutes(TimeProvider time)
         return true;
     }
 
-    /// <returns>That each node behind the link is lost.</returns>
+    /// <returns>A loss message for each node behind the link.</returns>
     public IReadOnlyList<NodeMessage> LossesOf(Link link)
     {
         var behind = link.Peer.IsWriter ? _routes.Values
@@ -94,8 +96,8 @@ internal sealed class NodeRoutes(TimeProvider time)
             return aged;
         });
 
-    /// <summary>Hosts that divide the work of a component have to know of each other. They learn nothing
-    /// else.</summary>
+    /// <summary>Exchanges reduced states between the hosts that share the work of a clustered component. They learn
+    /// nothing else about each other.</summary>
     private void ShareWork(Link link, NodeMessage message)
     {
         if (message.State.Roles.Contains(NodeSelf.Writer)) return;
@@ -127,7 +129,8 @@ internal sealed class NodeRoutes(TimeProvider time)
     /// <summary>One process of a node.</summary>
     private readonly record struct Run(long StartedAtMs, ulong Id)
     {
-        /// <summary>A message may have no run id: the report of a broken link has none.</summary>
+        /// <summary>Whether this run sent the message. A missing run id matches, because the report of a broken link
+        /// has none.</summary>
         public bool HasSent(NodeMessage message) =>
             message.StartedAtMs == StartedAtMs && (message.RunId == Id || message.RunId == 0);
     }

@@ -7,15 +7,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The fragments that a host has offered, from the demand to their outcome. The host still has them.</summary>
-/// <remarks>Its slot's lock guards all but the lease and the check.</remarks>
+/// <summary>The fragments that a host has offered, on the writer, from the demand until their outcome. The host keeps
+/// its own copy.</summary>
+/// <remarks>The slot's lock guards everything except the lease and <see cref="Check"/>.</remarks>
 internal sealed class Offer
 {
     private static long _lastAccount;
 
-    private readonly Lock _memory = new(); // the buffer is not given back while it is checked
+    private readonly Lock _memory = new(); // keeps the buffer from being returned during a check
     private readonly TimeProvider _time;
-    private readonly string?[] _outcomes; // null: not finished
+    private readonly string?[] _outcomes; // null while the fragment is unfinished
     private readonly List<OfferedLetter> _letters = [];
     private readonly TaskCompletionSource<Outcome> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int[]? _unverified;
@@ -25,7 +26,7 @@ internal sealed class Offer
     private volatile bool _isRevoked;
     private bool _hasExpired;
 
-    /// <param name="proposal">Its sizes are within the limits.</param>
+    /// <param name="proposal">Its sizes must be within the limits.</param>
     public Offer(Caller host, Proposal proposal, Admission room, TimeProvider time)
     {
         (Host, Proposal, Room, _time) = (host, proposal, room, time);
@@ -37,7 +38,7 @@ internal sealed class Offer
         var accounts = new Dictionary<long, long>();
         foreach (var proposed in proposal.Fragments)
         {
-            // A dead letter has entries of one account, so of one host.
+            // Map to writer-wide accounts. A dead letter has entries of one account, and so of one host.
             if (!accounts.TryGetValue(proposed.Account, out var account))
                 accounts[proposed.Account] = account = Interlocked.Increment(ref _lastAccount);
             fragments.Add(new Fragment(key, [], proposed.Contents.ToFacts(), _buffer.AsMemory(offset, proposed.Length))
@@ -61,26 +62,26 @@ internal sealed class Offer
     /// <summary>Empty after <see cref="End"/>.</summary>
     public IReadOnlyList<Fragment> Fragments { get; private set; }
 
-    /// <summary>Compressed.</summary>
+    /// <summary>The compressed size of the offer.</summary>
     public int Bytes { get; }
 
     public int RequestBytes { get; }
 
-    /// <summary>Where the bytes of the fragments go as they arrive.</summary>
+    /// <summary>The buffer that receives the bytes of the fragments.</summary>
     public Memory<byte> Bodies => _buffer.AsMemory(0, Bytes);
 
-    /// <summary>A push of this writer has begun with fragments of it that are not finished.</summary>
+    /// <summary>Whether this writer has begun a push that includes unfinished fragments of the offer.</summary>
     public bool HasBegun => Unfinished.Any(fragment => fragment.Id <= _begunTo);
 
     public bool IsInDoubt => Proposal.IsInDoubt || HasBegun;
 
-    /// <summary>Null while it waits for one.</summary>
+    /// <summary>The pusher that is delivering the offer; null while it waits for one.</summary>
     public Pusher? Pusher { get; set; }
 
     public OfferProgress Progress { get; }
 
-    /// <summary>Of its lane when it was proposed. Hosts of 0.6.0 report none, and hosts before 0.8.0 do not count
-    /// their input.</summary>
+    /// <summary>The backlog of the host's lane at the time of the proposal. Hosts of 0.6.0 report none, and hosts
+    /// before 0.8.0 do not count their input.</summary>
     public SourceBacklog Backlog =>
         new($"{Host.Id} {Proposal.Destination} {Proposal.Tenant} {Proposal.Partition}",
             Math.Max(Proposal.BacklogBytes, 0), TimeSpan.FromSeconds(Proposal.BacklogSeconds))
@@ -93,7 +94,7 @@ internal sealed class Offer
     /// <summary>Streams that its host should set aside.</summary>
     public IReadOnlyList<string> FailingStreams { get; set; } = [];
 
-    /// <summary>It is a set-aside stream, and has got a 500 again.</summary>
+    /// <summary>Whether the offer is for a set-aside stream that got status 500 again.</summary>
     public bool IsStillFailing { get; set; }
 
     public Task<Outcome> Ended => _ended.Task;
@@ -102,7 +103,7 @@ internal sealed class Offer
 
     public IEnumerable<Fragment> Unfinished => Fragments.Where((_, i) => _outcomes[i] is null);
 
-    /// <summary>For how long a push may still begin. Once it was found over, it stays so.</summary>
+    /// <summary>How much longer a push may begin. Zero once the lease is revoked.</summary>
     public TimeSpan LeaseLeft =>
         _isRevoked ? TimeSpan.Zero : OfferLimits.Lease - _time.GetElapsedTime(Volatile.Read(ref _leasedAt));
 
@@ -128,8 +129,8 @@ internal sealed class Offer
     public bool HasArrivedWhole() =>
         Fragments.Zip(Proposal.Fragments).All(pair => Crc32C.Of(pair.First.Body.Span) == pair.Second.Checksum);
 
-    /// <summary>Finishes each fragment as a dead letter that could harm the others in its push.</summary>
-    /// <returns>What is wrong with the first of them; null when there is none.</returns>
+    /// <summary>Dead-letters each damaged fragment, which could corrupt the other fragments in its push.</summary>
+    /// <returns>The defect of the first damaged fragment; null if there is none.</returns>
     public string? Check()
     {
         string? first = null;
@@ -159,10 +160,11 @@ internal sealed class Offer
             if (Progress.Find(fragment) is null) Progress.Note(fragment, FragmentProgress.Create(EntryState.Unsent));
     }
 
-    /// <summary>A push with the fragment begins.</summary>
+    /// <summary>Records that a push with this fragment begins.</summary>
     public void Begin(Fragment fragment) => _begunTo = Math.Max(_begunTo, fragment.Id);
 
-    /// <param name="outcome">The ledger's word; null: it was delivered, or became dead letters.</param>
+    /// <param name="outcome">The outcome's name in the ledger; null if the fragment was delivered or
+    /// dead-lettered.</param>
     public void Finish(Fragment fragment, string? outcome) => _outcomes[PlaceOf(fragment)] = outcome ?? "";
 
     public void Refuse(Fragment fragment, OfferedLetter letter)
@@ -177,7 +179,7 @@ internal sealed class Offer
         _unverified[PlaceOf(fragment)] += lines;
     }
 
-    /// <summary>Gives the memory back, and tells the outcome. No push of it is under way.</summary>
+    /// <summary>Releases the memory and publishes the outcome. No push of the offer may be in flight.</summary>
     public void End()
     {
         var outcome = new Outcome

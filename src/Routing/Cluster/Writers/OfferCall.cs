@@ -9,14 +9,15 @@ namespace Weir.Routing.Cluster.Writers;
 internal sealed class OfferCall(
     TimedCall<WriterMessage, HostMessage> call, Caller caller, Intake intake, CancellationToken cancel)
 {
-    /// <summary>An offer begins to wait for a batch with at least so much of its lease.</summary>
+    /// <summary>An offer needs at least this much of its lease left when it starts to wait for a batch.</summary>
     private static readonly TimeSpan LeaseMin = OfferLimits.Lease - OfferLimits.HeartbeatEvery / 2;
 
-    /// <summary>What hosts wait for the push to an endpoint without a timeout. One that takes longer may come
-    /// twice.</summary>
+    /// <summary>The push timeout that hosts assume for an endpoint without one. A push that takes longer may be
+    /// duplicated.</summary>
     private static readonly TimeSpan UnlimitedPush = TimeSpan.FromMinutes(1);
 
-    /// <summary>The most that they wait where the endpoint cannot be asked: it gets the push again anyway.</summary>
+    /// <summary>The longest push timeout that hosts assume for an endpoint without lookups, which gets the push again
+    /// anyway.</summary>
     private static readonly TimeSpan UnaskedPush = TimeSpan.FromSeconds(10);
 
     private readonly IntakeContext _context = intake.Context;
@@ -25,13 +26,15 @@ internal sealed class OfferCall(
     private Slot? _slot;
     private long _askedAt; // when the demand or the last heartbeat was sent
 
-    /// <summary>Counted from the sending of the last one, as the lease is.</summary>
+    /// <summary>The time until the next heartbeat. Like the lease, it counts from when the last one was sent.</summary>
     private TimeSpan UntilHeartbeat =>
         TimeSpan.FromTicks(Math.Max((OfferLimits.HeartbeatEvery - _context.Time.GetElapsedTime(_askedAt)).Ticks, 0));
 
-    /// <summary>Returns when the call is over, and nothing of its offer is left on this writer.</summary>
-    /// <param name="cancel">The call has broken.</param>
-    /// <param name="readmit">The caller must be admitted again: the call ends after the offer in hand.</param>
+    /// <summary>Serves a call. Returns when the call has ended and nothing of its offer is left on this
+    /// writer.</summary>
+    /// <param name="cancel">Cancelled when the call has broken.</param>
+    /// <param name="readmit">Cancelled when the caller must be admitted again. The call then ends after the current
+    /// offer.</param>
     public static async Task RunAsync(
         ICall<WriterMessage, HostMessage> call, Caller caller, Intake intake, CancellationToken cancel,
         CancellationToken readmit = default)
@@ -59,11 +62,11 @@ internal sealed class OfferCall(
         }
         catch (Exception broken) when (broken is CallException or OperationCanceledException)
         {
-            // The host has the fragments, and calls again.
+            // The host still has the fragments, and calls again.
         }
     }
 
-    /// <returns>Null when the lane has had nothing more to offer.</returns>
+    /// <returns>The next message; null if the host has ended the call or sends no further offer.</returns>
     private static async ValueTask<HostMessage?> ReceiveNextAsync(TimedCall<WriterMessage, HostMessage> call)
     {
         try
@@ -85,7 +88,7 @@ internal sealed class OfferCall(
         return last?.Outcome is not null && proposal!.KeepsCall;
     }
 
-    /// <returns>The last message; null when another writer has said it.</returns>
+    /// <returns>The last message for the host; null if another writer has already sent it through the relay.</returns>
     private async Task<WriterMessage?> AnswerAsync(Proposal proposal)
     {
         _endpoint = intake.FindEndpoint(proposal.Destination, proposal.Endpoint);
@@ -163,21 +166,22 @@ internal sealed class OfferCall(
         }
     }
 
-    /// <returns>False when a heartbeat is due first, by its time or for new progress.</returns>
+    /// <returns>False if a heartbeat is due first, either by its interval or to report new progress.</returns>
     private async ValueTask<bool> HasEndedAsync(Offer offer)
     {
         if (!offer.Ended.IsCompleted) await offer.Progress.Due.WaitAsync(UntilHeartbeat, _context.Time, cancel);
         return offer.Ended.IsCompleted;
     }
 
-    /// <summary>A slow upload can outlast every stand-in, so it moves on to the next one.</summary>
+    /// <summary>Opens the successor of a closed slot. A slow upload can outlast every stand-in, so its offer moves on
+    /// to the next one.</summary>
     /// <returns>Null when the offer has to go back to its host.</returns>
     private async ValueTask<Slot?> OpenSuccessorAsync(Slot closed, Proposal proposal) =>
         (proposal.WantsRelay || await intake.LocateAsync(closed.Key, cancel) is null)
         && intake.TryServe(_host, closed.Key, out var next, out _) && next.Endpoint == closed.Endpoint ? next : null;
 
     /// <summary>Demands the bytes of an offer, and reads them.</summary>
-    /// <returns>Null when they have arrived.</returns>
+    /// <returns>Null if the bytes have arrived intact.</returns>
     private async ValueTask<Refusal?> ReceiveAsync(Offer offer)
     {
         _askedAt = _context.Time.GetTimestamp();
@@ -218,7 +222,7 @@ internal sealed class OfferCall(
         return null;
     }
 
-    /// <summary>Tells the host how its lane is, for as long as something takes.</summary>
+    /// <summary>Awaits an operation, and meanwhile sends the host the lane's status at intervals.</summary>
     private async ValueTask WaitAsync(Func<CancellationToken, Task> begin)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);

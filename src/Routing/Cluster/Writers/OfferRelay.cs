@@ -3,12 +3,13 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Passes the call of a host that cannot reach the owner on to it. The lease is still between those
-/// two.</summary>
+/// <summary>Relays the call of a host that cannot reach the slot's owner. The lease is still between the host and the
+/// owner.</summary>
 internal static class OfferRelay
 {
-    /// <param name="toOwner">It is disposed here.</param>
-    /// <returns>False when the owner does not answer this writer either, and the host has heard nothing.</returns>
+    /// <param name="toOwner">The call to the owner. This method disposes it.</param>
+    /// <returns>False if the owner does not answer this writer either, or has moved. Nothing has been sent to the host
+    /// then.</returns>
     /// <exception cref="CallException">One of the two calls has ended.</exception>
     public static async Task<bool> TryPassOnAsync(
         TimedCall<WriterMessage, HostMessage> host, Proposal proposal, Caller caller,

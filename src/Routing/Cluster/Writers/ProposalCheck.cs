@@ -3,13 +3,13 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>No number of a host is trusted to be in range.</summary>
+/// <summary>Validates a host's proposal, none of whose numbers is trusted to be in range.</summary>
 internal static class ProposalCheck
 {
     public static Refusal Undemanded { get; } = Refusals.OfMalformed("no_demand", "data that it did not request");
 
-    /// <param name="proposal">Null: the call began with something else.</param>
-    /// <returns>Null when a writer can make room for it.</returns>
+    /// <param name="proposal">Null if the call began with another message.</param>
+    /// <returns>Null if the proposal is valid and within the limits.</returns>
     public static Refusal? FindFault(Proposal? proposal)
     {
         if (proposal is null) return Undemanded;

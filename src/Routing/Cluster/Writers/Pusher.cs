@@ -10,16 +10,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Puts one batch of offers at a time before the same <see cref="LaneWriter"/> that a node alone has. It is
-/// that writer's queue, and the leases are its gate.</summary>
+/// <summary>Feeds one batch of offers at a time to the same <see cref="LaneWriter"/> that a standalone node uses. It
+/// acts as that writer's queue, and as its gate, which checks the leases.</summary>
 /// <remarks>When a lease ends, the lane's writer is interrupted and begins again with the other offers.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Its token source has no timer, and a late caller may cancel it")]
 internal sealed class Pusher : ILaneQueue, IPushGate
 {
     private static readonly PushTurn Interrupted = new(TimeSpan.FromMilliseconds(1));
 
-    /// <summary>Failing streams that one push is searched for, over all its hosts. Each costs about ten requests.
-    /// </summary>
+    /// <summary>The most failing streams that one push is searched for, over all its hosts. Each costs about ten
+    /// requests.</summary>
     private const int FailingStreamsMax = 10 * SetAsideLimits.StreamsMax;
 
     private readonly Slot _slot;
@@ -78,7 +78,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
-    /// <summary>The push has fragments of several hosts. Read it under the slot's lock.</summary>
+    /// <summary>Whether the push has fragments of several hosts. Read it under the slot's lock.</summary>
     private bool IsJoined => _taken.Values.DistinctBy(offer => offer.Host.Id).Count() > 1;
 
     /// <summary>Call it under the slot's lock.</summary>
@@ -117,8 +117,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
-    /// <summary>Stops the lane's writer, but not in the middle of a push: its answer is worth waiting for.
-    /// Between the requests of a split push, the writer delays the stop by itself.</summary>
+    /// <summary>Stops the lane's writer, but only after the requests in flight have their responses. Between the
+    /// requests of a split push, the writer delays the stop by itself.</summary>
     public void Interrupt()
     {
         CancellationTokenSource interruption;
@@ -160,7 +160,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         lock (_slot.Gate)
         {
             var isJoined = IsJoined;
-            // Entries whose host is not known must not get lost, nor go to another host: each keeps all of its own.
+            // Entries of an unknown host must not be lost or go to another host, so every host keeps all its entries.
             if (letters.FirstOrDefault(one => one.Account == 0 && one.Facts.Entries > 0) is { } stray)
             {
                 foreach (var fragment in fragments)
@@ -245,7 +245,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         return found.Length == 0 ? null : found[_witnessTurn++ % found.Length];
     }
 
-    /// <summary>Ends the offers that have such streams. Each host learns only the names of its own.</summary>
+    /// <summary>Ends the offers that contain these streams. Each host learns only the names of its own
+    /// streams.</summary>
     public bool TrySetAside(IReadOnlyCollection<string> streams)
     {
         var hasEnded = false;
@@ -331,8 +332,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         if (isInterrupted) Interrupt();
     }
 
-    /// <summary>Adds a late fragment to a push beyond its batch. A stop has to wait for the whole push of a host that
-    /// keeps no progress, so that one stays small.</summary>
+    /// <summary>Adds a late fragment to a push beyond the batch size, but only if its host keeps progress. Otherwise a
+    /// stop has to wait for the whole push, so that push stays small.</summary>
     private bool TryExtend(Offer offer, Fragment fragment, TakeLimit limit)
     {
         var bytes = fragment.Facts.UncompressedLength;
@@ -350,7 +351,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     }
 
     /// <summary>Ends the offers that are finished or have lost their lease.</summary>
-    /// <returns>False when none is left.</returns>
+    /// <returns>False if no offer is left.</returns>
     private bool TryGoOn(out CancellationToken interrupted)
     {
         lock (_slot.Gate)

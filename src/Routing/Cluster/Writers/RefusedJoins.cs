@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The hosts that cannot join, because a token of this cluster is no longer accepted. They collect lines on
-/// their disks, and nothing else tells the writers of them. Any thread.</summary>
+/// <summary>Tracks the hosts that cannot join, because a token of this cluster is no longer accepted. They collect
+/// lines on their disks, and the writers would otherwise not know of them. Thread-safe.</summary>
 internal sealed class RefusedJoins
 {
     /// <summary>Further hosts are only counted in the metrics.</summary>
@@ -12,7 +12,8 @@ internal sealed class RefusedJoins
 
     private const int NamesMax = 3;
 
-    /// <summary>A running host tries again at least every 15 s.</summary>
+    /// <summary>How long a host is reported after its last attempt. A running host retries at least every 15
+    /// s.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromMinutes(10);
 
     /// <summary>Another writer dates the host's enrolment by its own clock.</summary>
@@ -31,8 +32,8 @@ internal sealed class RefusedJoins
         decisions.Changed += NoteEnrolment;
     }
 
-    /// <param name="tokenId">Of the token's record.</param>
-    /// <param name="token">Its signature is valid.</param>
+    /// <param name="tokenId">The id of the token's record.</param>
+    /// <param name="token">A token with a valid signature.</param>
     public void Add(string name, string tokenId, TokenContent token)
     {
         var now = _time.GetUtcNow();
@@ -45,7 +46,8 @@ internal sealed class RefusedJoins
     }
 
     /// <summary>Forgets the hosts that have stopped trying.</summary>
-    /// <returns>The fault of the others, or null. Those with a revoked token have a note of their own.</returns>
+    /// <returns>The fault for the remaining hosts, and a separate note for those with a revoked token. Each is null if
+    /// there are no such hosts.</returns>
     public (Fault? Refused, Fault? Revoked) Review()
     {
         var now = _time.GetUtcNow();

@@ -4,12 +4,13 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>Enrolled hosts that keep calling with an outdated certificate. They cannot report their growing backlog.
-/// Any thread.</summary>
+/// Thread-safe.</summary>
 internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
 {
     private const int NamesMax = 3;
 
-    /// <summary>A host calls the writers in turn, about every 10 s.</summary>
+    /// <summary>How long a host is reported after its last call. A host calls the writers in turn, about every 10
+    /// s.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromMinutes(2);
 
     // At most one entry per record of the inventory.
@@ -28,7 +29,7 @@ internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
     public void Remove(string id) => _calls.TryRemove(id, out _);
 
     /// <summary>Forgets the hosts that have stopped calling, are accepted again or are revoked.</summary>
-    /// <returns>The fault of the others; null without any.</returns>
+    /// <returns>The fault for the remaining hosts; null if there are none.</returns>
     public Fault? Review(Func<string, bool> isLive)
     {
         foreach (var (id, (_, last)) in _calls)

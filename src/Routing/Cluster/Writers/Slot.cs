@@ -9,8 +9,8 @@ using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The state and the rules of one writer actor: the offers of many hosts for one endpoint and tenant. Any
-/// thread.</summary>
+/// <summary>The state and the rules of one writer actor: the offers of many hosts for one endpoint and tenant.
+/// Thread-safe.</summary>
 /// <remarks>Its stream reads <see cref="Announcements"/>, fetches and checks the offers, and pushes batches, up to
 /// <see cref="WriterLimits.PushesMax"/> at a time.</remarks>
 internal sealed class Slot
@@ -43,20 +43,20 @@ internal sealed class Slot
 
     public SlotKey Key { get; }
 
-    /// <summary>With the endpoint's own name. Its partition is the slot.</summary>
+    /// <summary>The slot's lane key, with the endpoint's real name. Its partition is the slot number.</summary>
     public LaneKey Lane { get; }
 
     public EndpointSettings Endpoint { get; }
 
     public DateTimeOffset OpenedAt { get; }
 
-    /// <summary>Bytes of the requests that make a full batch.</summary>
+    /// <summary>The uncompressed size of a full batch.</summary>
     public int BatchBytes => Math.Max(Endpoint.BatchBytes, OfferLimits.LineBytesMax);
 
     /// <summary>Limits the fetches in progress, by <see cref="GetFetchCost"/>.</summary>
     public long FetchCostMax => (long)WriterLimits.FetchedBatchesMax * BatchBytes;
 
-    /// <summary>Ends when the slot is closed.</summary>
+    /// <summary>The queue of announced offers. It completes when the slot is closed.</summary>
     public ChannelReader<Announcement> Announcements => _queue.Reader;
 
     /// <summary>Guards the slot, its pushers and its offers.</summary>
@@ -72,8 +72,8 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Whether an offer of several pushes would harm nobody: others still find a pusher and memory, and what
-    /// a crash leaves in doubt can be looked up.</summary>
+    /// <summary>Whether a host may send an offer large enough for several pushes: other offers would still get a pusher
+    /// and memory, and data that a crash leaves in doubt can be looked up.</summary>
     public bool HasRoom => Endpoint.GetLookup(Key.Tenant) is { IsOn: true }
         && OffersInHand < WriterLimits.PushesMax - 1 && _flowing.IsMostlyFree;
 
@@ -93,7 +93,7 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Why it has no demand; null while the endpoint takes pushes.</summary>
+    /// <summary>The status that explains why the slot has no demand; null while the endpoint accepts pushes.</summary>
     public LaneStatus? Trouble
     {
         get
@@ -107,7 +107,8 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Without a backlog or a rate: the hosts count those, and they would count twice.</summary>
+    /// <summary>The slot's status. It has no backlog or rate, because the hosts report those and they would count
+    /// twice.</summary>
     public LaneStatus Status
     {
         get
@@ -156,7 +157,7 @@ internal sealed class Slot
 
     /// <summary>Waits for memory in the writer's budget, which all slots share.</summary>
     /// <param name="uploads">Limits the reservations of one host: it may never send the bytes.</param>
-    /// <returns>The offer without its bytes. The caller revokes it in the end, and leaves
+    /// <returns>The offer without its bytes. The caller must later revoke it and exit
     /// <paramref name="uploads"/>.</returns>
     public async Task<Offer> ReserveAsync(Caller host, Proposal proposal, ByteGate uploads, CancellationToken cancel)
     {
@@ -174,7 +175,8 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Wakes those who wait for demand when a pause or a rest is over, which nobody tells.</summary>
+    /// <summary>Wakes the offers that wait for demand if a pause or backoff is over. No event signals that, so callers
+    /// poll.</summary>
     public void LookAgain()
     {
         if (Trouble is null) _changed.Set();
@@ -193,7 +195,7 @@ internal sealed class Slot
         announced.Complete(offer);
     }
 
-    /// <summary>Call it before an offer goes into a batch.</summary>
+    /// <summary>Dead-letters the damaged fragments of an offer. Call it before the offer goes into a batch.</summary>
     public Offer Check(Offer offer)
     {
         if (offer.Check() is { } fault)
@@ -206,7 +208,7 @@ internal sealed class Slot
         return offer;
     }
 
-    /// <summary>Returns the batch when all its offers have ended.</summary>
+    /// <summary>Pushes a batch, and returns it when all its offers have ended.</summary>
     public async Task<IReadOnlyList<Offer>> PushAsync(IReadOnlyList<Offer> batch)
     {
         Pusher? pusher;
@@ -222,7 +224,7 @@ internal sealed class Slot
         return batch;
     }
 
-    /// <summary>Ends an offer as soon as no push of it is under way.</summary>
+    /// <summary>Ends an offer as soon as no push of it is in flight.</summary>
     public void Revoke(Offer offer)
     {
         offer.Revoke();
@@ -236,9 +238,9 @@ internal sealed class Slot
         pusher?.Interrupt();
     }
 
-    /// <summary>The endpoint takes nothing for a while. Its offers leave their room to other tenants, or go back to
-    /// their hosts when too much waits so.</summary>
-    /// <param name="rest">Until the next attempt.</param>
+    /// <summary>Handles an endpoint that accepts nothing for a while. The offers move to the budget for stalled offers,
+    /// which frees memory for other tenants. If that budget is full, they go back to their hosts.</summary>
+    /// <param name="rest">The time until the next attempt.</param>
     public void Stall(LaneStatus trouble, TimeSpan rest)
     {
         lock (Gate)
@@ -250,7 +252,8 @@ internal sealed class Slot
         RevokeAll();
     }
 
-    /// <summary>Takes no more offers, and gives back those that it has. Pushes under way are finished.</summary>
+    /// <summary>Stops accepting offers, and returns the current ones to their hosts. Pushes in flight are
+    /// finished.</summary>
     public void Close()
     {
         Announcement[] announced;
@@ -267,7 +270,7 @@ internal sealed class Slot
         _changed.Set();
     }
 
-    /// <summary>Closes it, and returns when no push is under way.</summary>
+    /// <summary>Closes the slot, and waits until no push is in flight.</summary>
     public async Task CloseAsync()
     {
         Close();
@@ -289,7 +292,7 @@ internal sealed class Slot
     {
         Offer[] offers;
         lock (Gate) offers = [.. _inHand];
-        foreach (var offer in offers) offer.Revoke(); // all first: a pusher would go on with the others
+        foreach (var offer in offers) offer.Revoke(); // all first, or a pusher would continue with the others
         foreach (var offer in offers) Revoke(offer);
     }
 

@@ -4,14 +4,15 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>What one writer actor is for. The destination says which wire it is.</summary>
-/// <param name="Endpoint">As hosts know it.</param>
-/// <param name="Slot">All lanes of a host's partition have the same, so the host talks to one writer.</param>
+/// <summary>Identifies the slot of one writer actor. The destination determines the wire protocol.</summary>
+/// <param name="Endpoint">The opaque name by which hosts know the endpoint.</param>
+/// <param name="Slot">The slot number. It is the same for all lanes of a host's partition, so that the host talks to
+/// one writer.</param>
 /// <param name="IsSide">Side lanes have slots of their own, so their pushes and retries delay no shared lane.</param>
 internal readonly record struct SlotKey(
     string Destination, string Endpoint, string Tenant, int Slot, bool IsSide = false)
 {
-    /// <param name="slots">The same on all writers.</param>
+    /// <param name="slots">The number of slots, which is the same on all writers.</param>
     public static SlotKey Of(Proposal proposal, string host, int slots) => new(
         proposal.Destination, proposal.Endpoint, proposal.Tenant,
         (int)((Crc32C.Of(Encoding.UTF8.GetBytes(host)) + (ulong)(uint)proposal.Partition) % (uint)slots),
@@ -24,12 +25,13 @@ internal readonly record struct SlotKey(
         new() { Destination = Destination, Endpoint = Endpoint, Tenant = Tenant, Slot = Slot, IsSide = IsSide };
 }
 
-/// <summary>Which writer has the actor of a slot. In a node that is Akka.Cluster.Sharding.</summary>
+/// <summary>Decides which writer runs the actor of a slot. A real node uses Akka.Cluster.Sharding for this.</summary>
 internal interface ISlotPlacement
 {
-    /// <summary>Starts the actor where there is none. One that starts here opens its slot before this returns. It
-    /// takes <see cref="WriterLimits.LocateWithin"/> at the most.</summary>
-    /// <returns>The address of another writer that has it; null when it is here, or nobody says.</returns>
+    /// <summary>Finds the slot's actor, and starts it if there is none. An actor that starts on this writer opens its
+    /// slot before this returns. Takes at most <see cref="WriterLimits.LocateWithin"/>.</summary>
+    /// <returns>The address of another writer that has the actor; null if it is on this writer, or the cluster does not
+    /// answer.</returns>
     ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel);
 
     /// <summary>Runs a slot here that the cluster has not placed here, and closes it after

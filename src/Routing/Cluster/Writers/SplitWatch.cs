@@ -3,22 +3,22 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Judges membership by its outcome: reports a writer that is in no cluster, and writers that answer each
-/// other but do not stay in one cluster. It outlives actor systems. Any thread.</summary>
-/// <param name="actorPort">Of this writer.</param>
+/// <summary>Reports a writer that is in no cluster, and writers that answer each other but do not stay in one cluster.
+/// Its state outlives actor systems. Thread-safe.</summary>
+/// <param name="actorPort">This writer's actor port.</param>
 internal sealed class SplitWatch(int actorPort, TimeProvider time)
 {
-    /// <summary>A writer that has been in no cluster for so long is isolated.</summary>
+    /// <summary>A writer that has been in no cluster for this long is reported as isolated.</summary>
     public static readonly TimeSpan IsolatedAfter = TimeSpan.FromSeconds(30);
 
-    /// <summary>Two writers that are still or again apart after so long are split.</summary>
+    /// <summary>Two writers that are still apart, or apart again, after this time are reported as split.</summary>
     public static readonly TimeSpan SplitAfter = TimeSpan.FromMinutes(2);
 
-    /// <summary>Common membership for so long ends the count.</summary>
+    /// <summary>After this time in the same cluster, a peer is no longer watched.</summary>
     public static readonly TimeSpan SettledAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>Silence for so long is a partition or a stop, and also ends the count. One lost answer is not.
-    /// </summary>
+    /// <summary>A peer that is silent for this long is partitioned or stopped, and is no longer watched. One lost
+    /// answer is not enough.</summary>
     public static readonly TimeSpan BreakAfter = ClusterJoin.PauseMax * 3;
 
     private readonly Lock _gate = new();
@@ -27,8 +27,8 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
     private DateTimeOffset _leftAt = time.GetUtcNow();
     private string _target = "";
 
-    /// <summary>Null while this writer is in a cluster with all writers that answer it, or has had too little time.
-    /// </summary>
+    /// <summary>Returns the fault of an isolated or split writer. Null while this writer is in a cluster with all
+    /// writers that answer it, or while the grace period lasts.</summary>
     public Fault? FindFault()
     {
         lock (_gate)
@@ -51,7 +51,7 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
         lock (_gate) return [.. _peers.Where(peer => !IsSilent(peer)).Select(peer => peer.Address)];
     }
 
-    /// <param name="count">Of this writer's cluster; 0 if it is in none.</param>
+    /// <param name="count">The number of members in this writer's cluster; 0 if it is in none.</param>
     public void NoteMembers(int count)
     {
         lock (_gate)
@@ -75,8 +75,8 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
         lock (_gate) _target = string.Join(", ", seeds);
     }
 
-    /// <summary>Takes an introduction, whichever of the two has called.</summary>
-    /// <returns>True if the count for the other writer begins with it.</returns>
+    /// <summary>Records an introduction, regardless of which side called.</summary>
+    /// <returns>True if this introduction starts the watch on the other writer.</returns>
     public bool NoteIntroduction(Introduction self, Introduction other)
     {
         if (other.Id == self.Id) return false;

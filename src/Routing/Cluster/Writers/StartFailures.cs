@@ -11,16 +11,20 @@ internal static class StartFailures
 {
     private const int ErrorLengthMax = 300;
 
-    /// <summary>A host that is not permanent may have been removed instead of fixed.</summary>
+    /// <summary>How long the failure of a non-permanent host is reported. Such a host may have been removed instead of
+    /// fixed.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
-    /// <summary>A whole fleet in a crash loop reports every few seconds. Only this often is a report stored.</summary>
+    /// <summary>An unchanged failure is stored only this often, because a fleet in a crash loop reports every few
+    /// seconds.</summary>
     private static readonly TimeSpan RenewAfter = TimeSpan.FromMinutes(5);
 
-    /// <summary>Only the first line of an error leaves the host. The others quote its configuration.</summary>
+    /// <summary>Returns only the first line of an error. The other lines quote the configuration, and must not leave
+    /// the host.</summary>
     public static string Summarize(string error) => FaultText.Cut(error.Split('\n')[0], ErrorLengthMax);
 
-    /// <returns>Null if there is none, if it has expired, or if the host has run or was forgotten since.</returns>
+    /// <returns>The host's start failure. Null if there is none, if it has expired, or if the host has run or was
+    /// forgotten since.</returns>
     public static StartFailure? Find(HostRecord record, DateTimeOffset now)
     {
         var failure = record.StartFailure;

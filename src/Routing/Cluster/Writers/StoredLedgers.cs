@@ -6,23 +6,24 @@ using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Indexes the host records that hold ledger totals, and limits their number, size and age. Any thread.
-/// </summary>
+/// <summary>Indexes the host records that hold ledger totals, and limits their number, size and age.
+/// Thread-safe.</summary>
 internal sealed class StoredLedgers
 {
     /// <summary>With at most 1 KiB each, summaries add at most 10 MiB to the replicated decisions.</summary>
     public const int HostsMax = 10_000;
 
-    /// <summary>Of all totals by tenant. A message of gossip has up to a quarter of all decisions, in 16 MiB.</summary>
+    /// <summary>The maximum size of all totals by tenant. One gossip message of 16 MiB carries up to a quarter of all
+    /// decisions.</summary>
     public const int TenantBytesMax = 16 << 20;
 
-    /// <summary>As long as any query of the ledger can reach back to them.</summary>
+    /// <summary>Totals are kept for as long as a ledger query can reach back to them.</summary>
     private static readonly TimeSpan KeptFor = TimeSpan.FromDays(LedgerSummary.DaysMax + 1);
 
     private readonly Decisions _decisions;
     private readonly ConcurrentDictionary<string, ClusterDecision> _bySubject = new(StringComparer.Ordinal);
 
-    /// <param name="decisions">Still empty.</param>
+    /// <param name="decisions">Must still be empty.</param>
     public StoredLedgers(Decisions decisions)
     {
         _decisions = decisions;
@@ -71,7 +72,8 @@ internal sealed class StoredLedgers
         return host.Status == HostStatus.Alive ? Math.Max(host.LastSeenMs, host.GoneByMs) : host.LastSeenMs;
     }
 
-    /// <summary>A stopping host still commits after it was last seen, perhaps in the next hour.</summary>
+    /// <summary>Whether the host may have committed data since that time. It allows an extra hour, because a stopping
+    /// host still commits after it was last seen.</summary>
     public static bool HasRunSince(ClusterDecision record, DateTimeOffset since) =>
         GetDepartureMs(record) >= since.ToUnixTimeMilliseconds() - TimeSpan.MillisecondsPerHour;
 

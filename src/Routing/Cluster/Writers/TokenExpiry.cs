@@ -3,26 +3,26 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Announces the end of named tokens. The alert <c>WeirTokenExpires</c> has the same conditions.</summary>
+/// <summary>Warns before named tokens expire. The alert <c>WeirTokenExpires</c> has the same conditions.</summary>
 internal static class TokenExpiry
 {
     /// <summary>Leaves room for other faults in a writer's state.</summary>
     private const int NotesMax = 10;
 
-    /// <summary>A token with a shorter life is meant for one occasion.</summary>
+    /// <summary>A token with a shorter life is meant for one occasion, and gets no warning.</summary>
     private static readonly TimeSpan LifeMin = TimeSpan.FromDays(30);
 
     private static readonly TimeSpan NoticeBefore = TimeSpan.FromDays(14);
     private static readonly TimeSpan NoticeAfter = TimeSpan.FromDays(7);
 
-    /// <summary>The named tokens that are in use or have just expired. A token that has passed its name on to a new one
-    /// is replaced already.</summary>
+    /// <summary>Lists the named tokens that are in use or have just expired. A token whose name a newer token has taken
+    /// counts as replaced.</summary>
     public static IEnumerable<TokenRecord> ListWatched(TokenRegistry tokens, DateTimeOffset now) => tokens.All
         .Where(token => !TokenRegistry.IsUnnamed(token) && !token.IsRevoked && !tokens.IsRotatedOut(token))
         .GroupBy(token => token.Name, (_, namesakes) => namesakes.MaxBy(token => token.ExpiresAt)!)
         .Where(token => token.ExpiresAt > (now - NoticeAfter).ToUnixTimeSeconds());
 
-    /// <returns>The earliest end first.</returns>
+    /// <returns>A note for each token that expires soon or has just expired, earliest first.</returns>
     public static IEnumerable<Fault> FindNotes(TokenRegistry tokens, DateTimeOffset now) => ListWatched(tokens, now)
         .Where(token => token.ExpiresAt - token.CreatedAt >= LifeMin.TotalSeconds)
         .Where(token => token.ExpiresAt <= (now + NoticeBefore).ToUnixTimeSeconds())

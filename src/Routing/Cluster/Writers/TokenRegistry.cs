@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>The tokens of a cluster, without their secrets. They are decisions, so every writer stores them. A token
-/// that is not listed here is not accepted. Any thread.</summary>
+/// that is not listed here is not accepted. Thread-safe.</summary>
 internal sealed class TokenRegistry
 {
     public const int ActiveMax = 1000;
@@ -26,9 +26,9 @@ internal sealed class TokenRegistry
     private readonly KnownWriters _writers;
     private readonly TimeProvider _time;
     private readonly Lock _adding = new();
-    private readonly ConcurrentDictionary<string, bool> _ids = new(); // a few among the decisions about all hosts
+    private readonly ConcurrentDictionary<string, bool> _ids = new(); // avoids scanning the decisions about all hosts
 
-    /// <param name="decisions">Still without tokens.</param>
+    /// <param name="decisions">Must not contain tokens yet.</param>
     public TokenRegistry(Decisions decisions, KnownWriters writers, TimeProvider time)
     {
         _decisions = decisions;
@@ -61,7 +61,7 @@ internal sealed class TokenRegistry
     public bool IsActive(TokenRecord token) => !token.IsRevoked
         && (IsUnnamed(token) || (token.ExpiresAt > _time.GetUtcNow().ToUnixTimeSeconds() && !IsRotatedOut(token)));
 
-    /// <param name="id">Of a token whose signature is valid.</param>
+    /// <param name="id">The id of a token whose signature is valid.</param>
     /// <returns>Null when the token is accepted.</returns>
     public Refusal? Check(string id)
     {
@@ -87,7 +87,7 @@ internal sealed class TokenRegistry
     private static string DescribeReplacement(TokenRecord token) =>
         $"create a new one with `weir cluster token --name {DescribeArguments(token)}` on a writer";
 
-    /// <returns>Which writer would ignore a revocation, with the remedy; null when none would.</returns>
+    /// <returns>A fault that names a writer which would ignore a revocation; null if there is none.</returns>
     public Fault? FindOlderWriter() => OlderMembers.FindWithoutRevocation(_writers.All);
 
     /// <exception cref="InvalidDataException">The token is rejected. The message has cause and remedy.</exception>

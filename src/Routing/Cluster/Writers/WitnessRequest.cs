@@ -5,7 +5,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>A pusher's request for a witness, which travels with the heartbeats of an offer. Any thread.</summary>
+/// <summary>A pusher's request to a host for a witness: one entry with which to test whether the endpoint accepts
+/// anything. It travels with the heartbeats of an offer. Thread-safe.</summary>
 internal sealed class WitnessRequest
 {
     /// <summary>Time for the next heartbeat and its answer.</summary>

@@ -2,10 +2,10 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The bytes that a writer holds in all its slots. Offers are admitted in the order of their asking, and a
-/// lane asks for one at a time: that is fair among hosts.</summary>
-/// <remarks>An endpoint that is slow uses up only its own part. Offers whose endpoint takes nothing leave that part to
-/// the endpoint's other tenants.</remarks>
+/// <summary>The memory budget for the offers in all slots of a writer. Offers are admitted in the order of their
+/// requests, and a lane requests one at a time, which is fair among hosts.</summary>
+/// <remarks>A slow endpoint uses up only its own part. Stalled offers leave that part to the endpoint's other
+/// tenants.</remarks>
 internal sealed class WriterBudget(long bytes)
 {
     private readonly Lock _gate = new();
@@ -20,7 +20,7 @@ internal sealed class WriterBudget(long bytes)
         }
     }
 
-    /// <summary>Shares the budget out anew.</summary>
+    /// <summary>Divides the budget among the given endpoints.</summary>
     public void Divide(IReadOnlyCollection<(string Destination, string Endpoint)> endpoints)
     {
         lock (_gate)
@@ -58,15 +58,15 @@ internal sealed class WriterBudget(long bytes)
     }
 }
 
-/// <summary>The room that one offer has. One caller at a time.</summary>
-/// <param name="bytes">Compressed.</param>
+/// <summary>The share of the budget that one offer holds. Not thread-safe.</summary>
+/// <param name="bytes">The compressed size of the offer.</param>
 /// <param name="flowing">The endpoint's part of the budget, which the offer has entered.</param>
 internal sealed class Admission(WriterBudget budget, int bytes, ByteGate flowing) : IDisposable
 {
     private ByteGate? _flowing = flowing;
     private bool _isStalled;
 
-    /// <returns>False when too much is stalled already.</returns>
+    /// <returns>False if the budget for stalled offers is full.</returns>
     public bool TryStall()
     {
         if (_flowing is null) return true;

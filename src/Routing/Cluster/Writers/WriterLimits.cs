@@ -1,14 +1,15 @@
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Times and sizes that only a writer has to know.</summary>
+/// <summary>Timeouts and size limits that only writers use.</summary>
 internal static class WriterLimits
 {
-    /// <summary>Compressed bytes of all offers that a writer holds. Half is for those that flow, in equal parts for
-    /// the endpoints; half for those whose endpoint takes nothing or whose upload is slow.</summary>
+    /// <summary>The maximum compressed size of all offers that a writer holds. Half is for flowing offers, in equal
+    /// parts for the endpoints. The other half is for offers whose endpoint accepts nothing or whose upload is
+    /// slow.</summary>
     public const long BudgetBytes = 256L << 20;
 
-    /// <summary>Pushes of one writer actor at a time. With 16 slots a tenant has 64: 400 MiB a second at 150 ms a
-    /// push.</summary>
+    /// <summary>The maximum number of concurrent pushes per writer actor. With 16 slots a tenant has 64, or 400 MiB per
+    /// second at 150 ms per push.</summary>
     public const int PushesMax = 4;
 
     /// <summary>Announcements queued for a slot's stream. Further calls wait for a place, in order.</summary>
@@ -20,29 +21,31 @@ internal static class WriterLimits
     /// <summary>A fetch that takes longer makes way for those of other hosts, and continues beside them.</summary>
     public static readonly TimeSpan SlowFetchAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>A proposal without demand is answered this soon, because hosts limit their unanswered ones.</summary>
+    /// <summary>A proposal without demand is answered this soon, because hosts limit their unanswered
+    /// proposals.</summary>
     public static readonly TimeSpan FirstWaitsAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Offers in a push. A lookup asks for the streams of all of them.</summary>
+    /// <summary>The maximum number of offers in a push. A lookup queries the streams of all of them.</summary>
     public const int OffersMax = 256;
 
-    /// <summary>Shortest time between two small pushes of a writer actor. The first after a quiet time goes at
-    /// once.</summary>
+    /// <summary>The minimum time between two small pushes of a writer actor. The first push after an idle period is
+    /// sent at once.</summary>
     public static readonly TimeSpan PushGap = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>A writer actor without offers for this long ends, and its tenant's metrics go.</summary>
+    /// <summary>A writer actor that has no offers for this long stops, and its tenant's metrics are removed.</summary>
     public static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(10);
 
     /// <summary>How long the cluster may take to name an owner. After that, the writer that was asked does the work
     /// itself: the lease keeps that safe.</summary>
     public static readonly TimeSpan LocateWithin = TimeSpan.FromSeconds(1);
 
-    /// <summary>For how long it does so, before it asks again.</summary>
+    /// <summary>How long a writer stands in for an owner before it asks the cluster again.</summary>
     public static readonly TimeSpan StandInFor = TimeSpan.FromSeconds(10);
 
-    /// <summary>Writer actors of one writer: 16 slots of 10,000 tenants.</summary>
+    /// <summary>The maximum number of writer actors on one writer: 16 slots for each of 10,000 tenants.</summary>
     public const int SlotsMax = 160_000;
 
-    /// <summary>Bytes of the outcomes that are remembered, with their dead letters. The oldest go first.</summary>
+    /// <summary>The maximum size of the remembered outcomes, including their dead letters. The oldest are dropped
+    /// first.</summary>
     public const long OutcomeBytesMax = 64L << 20;
 }
