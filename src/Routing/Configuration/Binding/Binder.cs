@@ -7,10 +7,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>
-/// Fills option records from the bodies of blocks, as the records' attributes say. All mistakes of a body are reported
-/// at once.
-/// </summary>
+/// <summary>Fills option records from block bodies, as directed by the records' attributes. All errors in a body are
+/// reported together.</summary>
 public sealed class Binder
 {
     /// <summary>The code of warnings from <see cref="OptionProblems.Warn"/>.</summary>
@@ -20,8 +18,8 @@ public sealed class Binder
     private readonly DiagnosticBag _diagnostics;
     private readonly ValueBinder _values;
 
-    /// <param name="scope">What names mean in the body.</param>
-    /// <param name="diagnostics">Gets the mistakes.</param>
+    /// <param name="scope">Resolves the names in the body.</param>
+    /// <param name="diagnostics">Receives the errors.</param>
     public Binder(IScope scope, DiagnosticBag diagnostics)
     {
         _evaluator = new Evaluator(scope, diagnostics);
@@ -30,20 +28,19 @@ public sealed class Binder
     }
 
     /// <summary>Fills a record from a block.</summary>
-    /// <typeparam name="T">A record with a constructor without parameters.</typeparam>
-    /// <returns>Null when the block has a mistake; it has been reported.</returns>
+    /// <typeparam name="T">A record with a parameterless constructor.</typeparam>
+    /// <returns>Null if the block has an error, which has been reported.</returns>
     public T? Bind<T>(BlockSyntax block) where T : class => (T?)Bind(typeof(T), block);
 
-    /// <summary>Fills a record of a type from a block.</summary>
-    /// <returns>Null when the block has a mistake; it has been reported.</returns>
+    /// <summary>Fills a record of the given type from a block.</summary>
+    /// <returns>Null if the block has an error, which has been reported.</returns>
     public object? Bind(Type type, BlockSyntax block) => Bind(type, null, block.Name, block.HeaderPlace, block.Body);
 
-    /// <summary>Fills a record of a type from a body.</summary>
-    /// <param name="type">A record with a constructor without parameters.</param>
-    /// <param name="initial">The defaults, or null for the type's own.</param>
-    /// <param name="name">What errors call the body.</param>
+    /// <summary>Fills a record of the given type from a body.</summary>
+    /// <param name="type">A record with a parameterless constructor.</param>
+    /// <param name="initial">An instance with the default values, or null to use the type's own defaults.</param>
+    /// <param name="name">The name of the body in error messages.</param>
     /// <param name="header">The place of errors that concern the body as a whole.</param>
-    /// <param name="body">The body.</param>
     private object? Bind(Type type, object? initial, string name, SourcePlace header, BodySyntax body)
     {
         var before = _diagnostics.ErrorCount;
@@ -137,7 +134,7 @@ public sealed class Binder
         }
         foreach (var (slot, records) in bound)
         {
-            if (records.Contains(null)) continue; // reported
+            if (records.Contains(null)) continue; // already reported
             if (ValueTypes.ListElement(slot.Type) is not { } element)
             {
                 slot.Set(record, records[0]);
@@ -205,8 +202,8 @@ public sealed class Binder
             ?? (schema.Members.ContainsKey($"stage.{block.Name}") ? $"did you mean \"stage.{block.Name}\"?" : null));
     }
 
-    /// <param name="isWhole">False where a nested block has a mistake and is missing from the record: then only what is
-    /// said of arguments that the body gives is true.</param>
+    /// <param name="isWhole">False if a nested block has an error and is missing from the record. Only problems with
+    /// attributes that the body sets are reported then.</param>
     private void Validate(
         RecordSchema schema, object record, string block, SourcePlace header, BodySyntax body, bool isWhole)
     {

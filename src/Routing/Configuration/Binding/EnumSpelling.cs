@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>How the configuration writes the values of enums.</summary>
+/// <summary>Maps enum values to and from their spelling in the configuration.</summary>
 internal static class EnumSpelling
 {
     private static readonly ConcurrentDictionary<Type, IReadOnlyDictionary<string, object>> Known = new();

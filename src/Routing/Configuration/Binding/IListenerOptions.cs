@@ -7,6 +7,6 @@ internal interface IListenerOptions
     ListenerArguments Listener { get; }
 }
 
-/// <summary>The names of the arguments that say where a listener is.</summary>
+/// <summary>The names of the arguments that set a listener's address and port.</summary>
 /// <param name="Port">Null if the address is <c>host:port</c>.</param>
 internal sealed record ListenerArguments(string Address, string? Port = null, bool IsUdp = false);

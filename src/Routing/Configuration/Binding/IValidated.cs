@@ -3,33 +3,35 @@ namespace Weir.Routing.Configuration.Binding;
 /// <summary>An option record with rules that no attribute states, such as "only one of these".</summary>
 public interface IValidated
 {
-    /// <summary>Reports every rule that the filled record breaks. Is not called when one of its own attributes is
-    /// wrong.</summary>
+    /// <summary>Reports every rule that the filled record breaks. It is not called if one of the record's own
+    /// attributes has an error.</summary>
     void Validate(OptionProblems problems);
 }
 
-/// <summary>What a record's validation found.</summary>
+/// <summary>Collects the errors and warnings from validating an option record.</summary>
 public sealed class OptionProblems
 {
     private readonly List<(string? Name, string Message, string? Hint)> _items = [];
     private readonly List<(string Name, string Message, string? Hint)> _warnings = [];
 
-    /// <summary>In order of discovery; Name is null when the block as a whole is at fault.</summary>
+    /// <summary>The errors, in order of discovery. Name is null if the error concerns the whole block.</summary>
     public IReadOnlyList<(string? Name, string Message, string? Hint)> Items => _items;
 
-    /// <summary>Arguments that load, but do not do what they say. In order of discovery.</summary>
+    /// <summary>Warnings about arguments that load but do not have the intended effect, in order of
+    /// discovery.</summary>
     public IReadOnlyList<(string Name, string Message, string? Hint)> Warnings => _warnings;
 
-    /// <summary>One argument or nested block is at fault.</summary>
-    /// <param name="name">Its name as the configuration writes it.</param>
-    /// <param name="message">What is wrong, shown behind the name; must not hold a secret.</param>
-    /// <param name="hint">The remedy, if there is one to name.</param>
+    /// <summary>Adds an error about one argument or nested block.</summary>
+    /// <param name="name">The name of the argument or block in the configuration.</param>
+    /// <param name="message">The error text, which is shown after the name. It must not contain a secret.</param>
+    /// <param name="hint">The remedy, if there is one.</param>
     public void Add(string name, string message, string? hint = null) => _items.Add((name, message, hint));
 
-    /// <summary>The block as a whole is at fault; the message is shown behind its name.</summary>
+    /// <summary>Adds an error about the whole block. The message is shown after the block's name.</summary>
     public void AddToBlock(string message, string? hint = null) => _items.Add((null, message, hint));
 
-    /// <summary>An argument or nested block does not do what it says. The configuration loads with a warning.</summary>
+    /// <summary>Warns that an argument or nested block does not have the intended effect. The configuration still
+    /// loads.</summary>
     /// <inheritdoc cref="Add" path="/param"/>
     public void Warn(string name, string message, string? hint = null) => _warnings.Add((name, message, hint));
 }

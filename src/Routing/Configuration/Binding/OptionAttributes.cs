@@ -2,35 +2,32 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>The property holds the attribute <c>name = value</c>; its initializer is the default.</summary>
+/// <summary>Binds a property to the attribute <c>name = value</c>. The property's initializer is the default.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class ArgumentAttribute(string name) : Attribute
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>The argument's name in the configuration.</summary>
     public string Name => name;
 
-    /// <summary>Whether the configuration must give it.</summary>
+    /// <summary>Whether the configuration must set the argument.</summary>
     public bool Required { get; init; }
 }
 
-/// <summary>
-/// The property holds the nested block <c>name { … }</c>: an option record, a nullable one, or a read-only list of them
-/// for a block that may be repeated.
-/// </summary>
+/// <summary>Binds a property to the nested block <c>name { … }</c>. Its type is an option record, a nullable one, or a
+/// read-only list of them for a block that may be repeated.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class BlockAttribute(string name) : Attribute
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>The block's name in the configuration.</summary>
     public string Name => name;
 
-    /// <summary>Whether the configuration must give it (at least once).</summary>
+    /// <summary>Whether the configuration must contain the block at least once.</summary>
     public bool Required { get; init; }
 }
 
-/// <summary>
-/// The property holds nested blocks of several kinds in file order: a read-only list of an interface, whose members are
-/// the records of the interface's assembly with a <see cref="BlockNameAttribute"/> (<c>stage.json</c>, …).
-/// </summary>
+/// <summary>Binds a property to nested blocks of several kinds, in file order. Its type is a read-only list of an
+/// interface. The allowed blocks are the implementations in the interface's assembly that have a
+/// <see cref="BlockNameAttribute"/>, such as <c>stage.json</c>.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class BlockSequenceAttribute : Attribute;
 
@@ -38,51 +35,52 @@ public sealed class BlockSequenceAttribute : Attribute;
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class BlockNameAttribute(string name) : Attribute
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>The block's name in the configuration.</summary>
     public string Name => name;
 }
 
-/// <summary>The property, a string, holds the label of its nested block, which must have one.</summary>
+/// <summary>Binds a string property to the label of its nested block, and makes the label required.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class LabelAttribute : Attribute;
 
-/// <summary>The property, an option record, holds arguments and blocks that stand directly in the surrounding
-/// body.</summary>
+/// <summary>Marks a property whose option record is flattened: its arguments and blocks appear directly in the
+/// surrounding body.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class InlineAttribute : Attribute;
 
-/// <summary>Smallest and largest legal value, both included, as the configuration writes them: <c>"1ms"</c>,
-/// <c>"1MiB"</c>, <c>"10"</c>.</summary>
+/// <summary>The inclusive limits of an option, in configuration syntax, such as <c>"1ms"</c>, <c>"1MiB"</c> or
+/// <c>"10"</c>.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class RangeAttribute : Attribute
 {
-    /// <summary>Null for none.</summary>
+    /// <summary>The largest allowed value; null for no upper limit.</summary>
     public string? Min { get; init; }
 
-    /// <summary>Null for none.</summary>
+    /// <summary>The smallest allowed value; null for no lower limit.</summary>
     public string? Max { get; init; }
 }
 
-/// <summary>Promtail or Alloy runs with a value outside the option's <see cref="RangeAttribute"/>, so such a value gets
-/// a warning. Zero or less is bound as the default, and any other value as the nearest limit.</summary>
+/// <summary>Marks an option for which Promtail or Alloy accepts values outside its <see cref="RangeAttribute"/>, so
+/// that such a value only gets a warning. Zero or less is bound as the default, and any other value as the nearest
+/// limit.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class ClampedAttribute : Attribute;
 
-/// <summary>Marks a duration that a timer waits for. A longer one than <see cref="Max"/> is bound as that: people write
-/// a year for "never", and timers throw at such a time.</summary>
+/// <summary>Marks a duration that a timer waits for. Longer values are capped at <see cref="Max"/>, because people
+/// write a year for "never", and timers throw for such a duration.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class WaitAttribute : Attribute
 {
-    /// <summary>Its milliseconds fit an <see cref="int"/>.</summary>
+    /// <summary>The longest wait. Its milliseconds fit into an <see cref="int"/>.</summary>
     public static readonly TimeSpan Max = TimeSpan.FromDays(24);
 }
 
-/// <summary>How the configuration writes an enum's value; without it, <c>TailFromEnd</c> is
+/// <summary>Overrides the spelling of an enum value in the configuration. By default, <c>TailFromEnd</c> is
 /// <c>tail_from_end</c>.</summary>
 [AttributeUsage(AttributeTargets.Field)]
 public sealed class SpellingAttribute(string text) : Attribute
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>The value's spelling in the configuration.</summary>
     public string Text => text;
 }
 
@@ -90,8 +88,8 @@ public sealed class SpellingAttribute(string text) : Attribute
 [AttributeUsage(AttributeTargets.Enum)]
 internal sealed class AnyCaseAttribute : Attribute;
 
-/// <summary>The empty string counts as not given, as in Alloy: <c>sys.env</c> gives it for a variable that is not
-/// set.</summary>
+/// <summary>Treats the empty string as an unset argument, as Alloy does, because <c>sys.env</c> returns it for an unset
+/// variable.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class EmptyIsDefaultAttribute : Attribute
 {
@@ -99,55 +97,56 @@ internal sealed class EmptyIsDefaultAttribute : Attribute
         value is StringValue { Text.Length: 0 } && IsDefined(slot.Property, typeof(EmptyIsDefaultAttribute));
 }
 
-/// <summary>The property of an exports record that other components reach under this name.</summary>
+/// <summary>Exposes a property of an exports record to other components under the given name.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class ExportAttribute(string name) : Attribute
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>The export's name in the configuration.</summary>
     public string Name => name;
 }
 
-/// <summary>How settled a component is; the node refuses those below its <c>--stability.level</c>.</summary>
+/// <summary>The stability level of a component. The node rejects components below its
+/// <c>--stability.level</c>.</summary>
 public enum Stability
 {
-    /// <summary>May change or go.</summary>
+    /// <summary>May change or be removed.</summary>
     Experimental,
 
-    /// <summary>Likely stays; may still change.</summary>
+    /// <summary>Likely to stay, but may still change.</summary>
     PublicPreview,
 
-    /// <summary>Settled.</summary>
+    /// <summary>Stable.</summary>
     GenerallyAvailable,
 }
 
-/// <summary>The option record configures a component of this name.</summary>
+/// <summary>Marks the option record of the component with the given name.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class ComponentAttribute(string name) : Attribute
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>The component's name in the configuration.</summary>
     public string Name => name;
 
-    /// <summary>The record of its exports, or null when it has none.</summary>
+    /// <summary>The type of the component's exports record, or null if it has no exports.</summary>
     public Type? Exports { get; init; }
 
-    /// <summary>Whether there is only one, without a label.</summary>
+    /// <summary>Whether the component can appear only once, without a label.</summary>
     public bool Singleton { get; init; }
 
-    /// <summary>How settled it is.</summary>
+    /// <summary>The component's stability level.</summary>
     public Stability Stability { get; init; } = Stability.GenerallyAvailable;
 }
 
-/// <summary>The option record configures the node itself, in a top-level block of this name without a label.</summary>
+/// <summary>Marks the option record of a top-level block that configures the node itself, and has no label.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class ConfigurationBlockAttribute(string name) : Attribute
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>The block's name in the configuration.</summary>
     public string Name => name;
 
-    /// <summary>What it gives the configuration, or null when that is nothing. Other blocks cannot refer to
+    /// <summary>The type of the record that the block exports to the loader, or null. Other blocks cannot refer to
     /// it.</summary>
     public Type? Exports { get; init; }
 
-    /// <summary>How settled it is.</summary>
+    /// <summary>The block's stability level.</summary>
     public Stability Stability { get; init; } = Stability.GenerallyAvailable;
 }

@@ -3,10 +3,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>
-/// Compares option and exports records by content, lists and maps in them too (which records alone compare by
-/// reference), so that a reload knows what changed.
-/// </summary>
+/// <summary>Compares option and exports records by content, so that a reload knows what changed. Unlike record
+/// equality, it also compares lists and maps by content.</summary>
 public static class OptionEquality
 {
     /// <summary>Whether two records, lists, maps or plain values have the same content.</summary>
@@ -37,7 +35,7 @@ public static class OptionEquality
         return true;
     }
 
-    // Null when the type is no option or exports record.
+    // Returns null if the type is neither an option record nor an exports record.
     private static bool? AreEqualRecords(object left, object right)
     {
         var type = left.GetType();

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>What an option or a block contains, which decides how much of it output shows. A later kind shows less.
-/// </summary>
+/// <summary>The kind of content of an option or block, which decides how much of it is shown in output. Later kinds
+/// show less.</summary>
 internal enum OptionKind : byte
 {
     /// <summary>A block that takes no secret, URL or header, such as a stage, or anything in such a block.</summary>
@@ -27,7 +27,7 @@ internal enum OptionKind : byte
     /// <summary>An Alloy module in a string.</summary>
     Alloy,
 
-    /// <summary>The schema does not have the name.</summary>
+    /// <summary>A name that the schema does not contain.</summary>
     Unknown,
 
     /// <summary>The values of one header, or the files that contain them.</summary>

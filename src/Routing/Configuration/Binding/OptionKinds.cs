@@ -18,7 +18,8 @@ internal static class OptionKinds
     private static readonly string[] OftenMistyped =
         ["password", "passphrase", "credentials", "bearer_token", "client_secret"];
 
-    /// <summary>Any other header may authenticate, whatever its name.</summary>
+    /// <summary>The headers whose values are shown. Any other header may carry credentials, whatever its
+    /// name.</summary>
     private static readonly HashSet<string> PublicHeaders = new(StringComparer.OrdinalIgnoreCase)
     {
         "Accept", "Content-Type", "Host", "User-Agent", "X-Scope-OrgID",
@@ -64,12 +65,14 @@ internal static class OptionKinds
         _ => map,
     };
 
-    /// <summary>A relabelling rule can set a parameter to a constant.</summary>
+    /// <summary>Whether a relabelling rule sets a secret parameter label to a constant, which must then be
+    /// hidden.</summary>
     public static bool IsSecretReplacement(string targetLabel, string replacement) =>
         ClassifyEntry(OptionKind.Plain, targetLabel) == OptionKind.Secret
         && replacement is not (['$', _] or ['$', '{', _, '}']);
 
-    /// <summary>For names that the schema does not describe, such as a label or a mistyped option.</summary>
+    /// <summary>Whether a name looks like that of a secret. It is used for names that the schema does not describe,
+    /// such as a label or a mistyped option.</summary>
     public static bool SuggestsSecret(string name) =>
         Array.Exists(SecretWords, word => name.Contains(word, StringComparison.OrdinalIgnoreCase))
         || Suggestion.Closest(name, OftenMistyped) is not null;

@@ -6,13 +6,12 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>Turns the program's objects (exports of components, facts of the host) into values.</summary>
+/// <summary>Converts .NET objects, such as the exports of components, into values of the configuration
+/// language.</summary>
 public static class ProgramValues
 {
-    /// <summary>
-    /// Texts, numbers, truth values, durations, sizes, secrets, lists and maps become values of the language; any other
-    /// object becomes a capsule.
-    /// </summary>
+    /// <summary>Converts strings, numbers, booleans, durations, sizes, secrets, lists and maps to values of the
+    /// language. Any other object becomes a capsule.</summary>
     public static Value ToValue(object? item) => item switch
     {
         null => NullValue.Instance,
@@ -35,7 +34,7 @@ public static class ProgramValues
         _ => new CapsuleValue(item),
     };
 
-    // A collection type of our own, such as compiled rules, is an object with a meaning: a capsule.
+    // Weir's own collection types, such as compiled rules, are opaque objects and become capsules.
     private static bool IsPlainCollection(IEnumerable items) =>
         items.GetType().Namespace?.StartsWith("System", StringComparison.Ordinal) ?? true;
 
@@ -46,7 +45,7 @@ public static class ProgramValues
         return new ObjectValue(fields);
     }
 
-    // A read-only dictionary of any value type, which has no common interface without type arguments.
+    // Reads any read-only dictionary by reflection, because these have no common non-generic interface.
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(KeyValuePair<,>))]
     private static ObjectValue OfPairs(IEnumerable pairs)
     {

@@ -7,7 +7,7 @@ namespace Weir.Routing.Configuration.Binding;
 /// <summary>Compares a bound value with the limits that its property's attribute states.</summary>
 internal static class RangeCheck
 {
-    /// <returns>What is wrong, or null.</returns>
+    /// <returns>The error message, or null if the value is in range.</returns>
     public static string? Problem(RangeAttribute range, Type type, object value)
     {
         var tooSmall = range.Min is { } min && Compare(value, Parse(type, min)) < 0;

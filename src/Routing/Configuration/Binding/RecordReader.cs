@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>Fills option records from YAML that stands within an argument or a file of its own. The records say what is
+/// <summary>Fills option records from YAML in an argument or in a separate file. The records' attributes define what is
 /// allowed, as they do for blocks.</summary>
 public sealed class RecordReader
 {
@@ -17,8 +17,8 @@ public sealed class RecordReader
 
     private RecordReader(bool isSecret) => _isSecret = isSecret;
 
-    /// <param name="problem">What is wrong with the text; "" otherwise. It quotes none of it.</param>
-    /// <returns>Null when it is no YAML.</returns>
+    /// <param name="problem">The syntax error, or "". It never quotes the text.</param>
+    /// <returns>Null if the text is not valid YAML.</returns>
     public static Value? ParseYaml(string text, out string problem)
     {
         problem = "";
@@ -33,9 +33,9 @@ public sealed class RecordReader
         }
     }
 
-    /// <param name="path">Of the value in its document, for the problem.</param>
-    /// <param name="problem">The first mistake and its path; "" otherwise.</param>
-    /// <returns>Null when there is a mistake.</returns>
+    /// <param name="path">The path of the value in its document, for error messages.</param>
+    /// <param name="problem">The first error with its path, or "".</param>
+    /// <returns>Null if there is an error.</returns>
     public static T? Read<T>(Value value, string path, out string problem)
         where T : class => Read<T>(new RecordReader(isSecret: false), value, path, out problem);
 

@@ -6,10 +6,10 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Binding;
 
 /// <summary>A property of an option record or of a record inlined in it.</summary>
-/// <param name="Name">As the configuration writes it; empty for a block sequence and a label.</param>
-/// <param name="Owners">The inline properties on the way from the outer record to the property's own one.</param>
-/// <param name="Property">The property itself.</param>
-/// <param name="Required">Whether the configuration must give it.</param>
+/// <param name="Name">The name in the configuration; empty for a block sequence or a label.</param>
+/// <param name="Owners">The chain of inline properties from the outer record to the record that declares the
+/// property.</param>
+/// <param name="Required">Whether the configuration must set the option.</param>
 /// <param name="Range">Smallest and largest value, if limited.</param>
 internal sealed record OptionSlot(
     string Name, IReadOnlyList<PropertyInfo> Owners, PropertyInfo Property, bool Required, RangeAttribute? Range)
@@ -27,7 +27,8 @@ internal sealed record OptionSlot(
     }
 }
 
-/// <summary>What an option record's attributes say. One for each type, made at its first use.</summary>
+/// <summary>The arguments and blocks of an option record, read from its attributes. It is built on first use, and
+/// cached per type.</summary>
 internal sealed class RecordSchema
 {
     private static readonly ConcurrentDictionary<Type, RecordSchema> Known = new();
@@ -50,23 +51,23 @@ internal sealed class RecordSchema
 
     public IReadOnlyDictionary<string, OptionSlot> Blocks => _blocks;
 
-    /// <summary>Everything that holds content: arguments, blocks, sequence and label.</summary>
+    /// <summary>All slots: the arguments, the blocks, the block sequence and the label.</summary>
     public IReadOnlyList<OptionSlot> Slots { get; }
 
-    /// <summary>Where the members of the block sequence go, or null.</summary>
+    /// <summary>The slot of the block sequence, or null if the record has none.</summary>
     public OptionSlot? Sequence { get; private set; }
 
     /// <summary>The members of the block sequence by block name.</summary>
     public IReadOnlyDictionary<string, Type> Members => _members;
 
-    /// <summary>Where the label goes, or null.</summary>
+    /// <summary>The slot of the label, or null if the record has none.</summary>
     public OptionSlot? Label { get; private set; }
 
     public static RecordSchema Of(Type type) => Known.GetOrAdd(type, static type => new RecordSchema(type));
 
-    /// <summary>A fresh record with its defaults; inlined records are its own, so that filling them touches no
-    /// other.</summary>
-    /// <param name="initial">What a property's initializer gave, or null for the type's own defaults.</param>
+    /// <summary>Creates a record with its defaults. Inlined records are copied too, so that filling them changes no
+    /// shared instance.</summary>
+    /// <param name="initial">The instance from a property's initializer, or null for the type's own defaults.</param>
     public object Create(object? initial = null)
     {
         var record = initial is null ? New(_type) : Copy(initial);
@@ -80,7 +81,7 @@ internal sealed class RecordSchema
         return record;
     }
 
-    /// <summary>The record and those inlined in it.</summary>
+    /// <summary>Returns the record and all records that are inlined in it.</summary>
     public IEnumerable<object> Parts(object record)
     {
         yield return record;

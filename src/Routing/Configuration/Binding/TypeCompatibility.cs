@@ -2,8 +2,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>Whether a value that is known by its type alone can become an argument: the static check of
-/// references.</summary>
+/// <summary>Checks references statically: whether a value of which only the type is known can be bound to an
+/// argument.</summary>
 internal static class TypeCompatibility
 {
     /// <param name="source">The type of an export, or null when nothing is known about it.</param>

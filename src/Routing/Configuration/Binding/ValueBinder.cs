@@ -9,18 +9,14 @@ namespace Weir.Routing.Configuration.Binding;
 /// <summary>Converts values to the types of option records, by the rules of Alloy.</summary>
 internal sealed class ValueBinder(DiagnosticBag diagnostics)
 {
-    /// <summary>
-    /// Whether an unknown value was met since it was last set to false: what was bound is then checked, but not
-    /// complete.
-    /// </summary>
+    /// <summary>Whether an unknown value has been seen since this was last reset. The bound record is then
+    /// type-checked, but incomplete.</summary>
     public bool SawUnknown { get; set; }
 
-    /// <summary>Converts a value.</summary>
-    /// <param name="value">The value.</param>
-    /// <param name="type">What it is converted to.</param>
-    /// <param name="syntax">Where it comes from, for the place of errors.</param>
+    /// <summary>Converts a value to the given type.</summary>
+    /// <param name="syntax">The expression that produced the value, for the location of errors.</param>
     /// <param name="result">Null for null, for an unknown value, and when false is returned.</param>
-    /// <returns>False when it does not fit; it has been reported.</returns>
+    /// <returns>False if the value cannot be converted. The error has been reported.</returns>
     public bool TryBind(Value value, Type type, ExpressionSyntax syntax, out object? result)
     {
         var inner = Nullable.GetUnderlyingType(type);
@@ -72,7 +68,7 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
         return Fail(syntax, out result, $"expected {TypeNames.Of(type)}, got {value.TypeName}", hint);
     }
 
-    // A reference to a component as a whole, where one of its exports was meant.
+    // Detects a reference to a whole component where one of its exports was meant.
     private static string? FieldThatFits(ObjectValue fields, Type type)
     {
         foreach (var (name, field) in fields.Fields)
@@ -120,7 +116,7 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
     private bool BindEnum(Value value, Type type, ExpressionSyntax syntax, out object? result)
     {
         var spellings = EnumSpelling.For(type);
-        // A switch with a third position takes true and false as other switches do.
+        // An enum that extends a boolean with a third value also accepts unquoted true and false.
         if (value is BoolValue truth && spellings.TryGetValue(truth.Value ? "true" : "false", out var position))
             return Done(position, out result);
         if (value is not StringValue text) return Mismatch(value, type, syntax, out result);

@@ -1,11 +1,11 @@
 namespace Weir.Routing.Configuration.Diagnostics;
 
-/// <summary>
-/// The names that Grafana Alloy documents, so that a block which Weir lacks is told from a mistyped one.
-/// </summary>
+/// <summary>The names that Grafana Alloy documents. They distinguish a block that Weir does not support from a mistyped
+/// one.</summary>
 internal static class AlloyNames
 {
-    /// <summary>Arguments that Weir lacks in blocks that it has, each after the name of its block.</summary>
+    /// <summary>Unsupported arguments of supported blocks, each as the block's name, a space and the argument's
+    /// name.</summary>
     public static readonly IReadOnlySet<string> UnsupportedArguments = new HashSet<string>(StringComparer.Ordinal)
     {
         "otelcol.auth.oauth2 grant_type", "otelcol.auth.oauth2 client_certificate_key",
@@ -14,7 +14,7 @@ internal static class AlloyNames
         "otelcol.auth.oauth2 claims", "tls include_insecure_cipher_suites",
     };
 
-    /// <summary>Blocks that configure the node or make modules.</summary>
+    /// <summary>Blocks that configure the node or define modules.</summary>
     public static readonly IReadOnlySet<string> ConfigurationBlocks = new HashSet<string>(StringComparer.Ordinal)
     {
         "logging", "http", "tracing", "livedebugging", "remotecfg", "argument", "export", "declare", "foreach",
@@ -32,7 +32,7 @@ internal static class AlloyNames
         "stage.timestamp", "stage.truncate", "stage.windowsevent",
     };
 
-    // What begins like this is of Alloy or of the Grafana Agent before it, in whatever version: Weir has none of it.
+    // Prefixes of components in any version of Alloy or of its predecessor, Grafana Agent.
     private static readonly string[] Families =
     [
         "beyla.", "database_observability.", "faro.", "mimir.", "module.", "otelcol.", "phlare.", "prometheus.",
@@ -43,7 +43,7 @@ internal static class AlloyNames
     public static bool IsComponent(string name) => Components.Contains(name)
         || Families.Any(family => name.StartsWith(family, StringComparison.Ordinal));
 
-    /// <summary>Components.</summary>
+    /// <summary>The components that Alloy documents.</summary>
     public static readonly IReadOnlySet<string> Components = new HashSet<string>(StringComparer.Ordinal)
     {
         "beyla.ebpf", "database_observability.mysql", "database_observability.postgres",

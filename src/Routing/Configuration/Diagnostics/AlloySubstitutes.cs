@@ -1,6 +1,6 @@
 namespace Weir.Routing.Configuration.Diagnostics;
 
-/// <summary>What does the work of components that Weir does not have.</summary>
+/// <summary>Suggests replacements for Alloy components that Weir does not have.</summary>
 internal static class AlloySubstitutes
 {
     private const string Exporter = "prometheus.exporter.";
@@ -13,11 +13,11 @@ internal static class AlloySubstitutes
         }
         """;
 
-    /// <returns>A hint; null for all but a component that Alloy has renamed.</returns>
+    /// <returns>A hint with the new name; null unless Alloy has renamed the component.</returns>
     public static string? NewNameOf(string component) =>
         component == Exporter + "agent" ? "it was renamed to prometheus.exporter.self" : null;
 
-    /// <returns>The beginning of a hint; "" where there is nothing to say.</returns>
+    /// <returns>The beginning of a hint, ending in "or "; "" if there is no replacement.</returns>
     public static string Of(string component)
     {
         if (ProgramOf(component) is { } program)
@@ -30,12 +30,12 @@ internal static class AlloySubstitutes
             ? "use discovery.file or discovery.http to read targets from another program; or " : "";
     }
 
-    /// <summary>The block that takes the place of an exporter. Its job is the one that Alloy gives, which dashboards
-    /// ask for.</summary>
-    /// <param name="label">That of the exporter.</param>
+    /// <summary>Creates the <c>prometheus.scrape</c> block that replaces an exporter. It keeps Alloy's job name, which
+    /// dashboards query.</summary>
+    /// <param name="label">The exporter's label.</param>
     /// <param name="forwardTo">The expression for <c>forward_to</c>. If it is null, the configuration has no
     /// destination for samples, and the result includes one.</param>
-    /// <returns>Null: it is no exporter with a program of its own.</returns>
+    /// <returns>Null unless the component is an exporter that also exists as a standalone program.</returns>
     public static string? ScrapeBlockOf(string component, string? label, string? forwardTo)
     {
         if (ProgramOf(component) is not { } program) return null;
@@ -86,10 +86,11 @@ internal static class AlloySubstitutes
             _ => null,
         };
 
-    /// <summary>The program that Alloy has built in, as its makers release it.</summary>
-    /// <param name="Port">Where it listens by default.</param>
-    /// <param name="Repository">Null: it has the program's name.</param>
-    /// <param name="Probe">For a program whose <c>/metrics</c> tell only of itself: where the others are.</param>
+    /// <summary>The standalone release of an exporter that Alloy has built in.</summary>
+    /// <param name="Port">The exporter's default port.</param>
+    /// <param name="Repository">The GitHub repository; null if it has the program's name.</param>
+    /// <param name="Probe">The path and parameters to scrape, for a program whose <c>/metrics</c> describes only
+    /// itself.</param>
     private sealed record ExporterProgram(
         string Name, int Port, string Owner, string? Repository = null, (string Path, string Parameters)? Probe = null);
 }

@@ -2,43 +2,43 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Diagnostics;
 
-/// <summary>How bad a diagnostic is.</summary>
+/// <summary>The severity of a diagnostic.</summary>
 public enum DiagnosticSeverity
 {
-    /// <summary>The configuration works, but likely not as meant.</summary>
+    /// <summary>The configuration loads, but probably does not work as intended.</summary>
     Warning,
 
-    /// <summary>The configuration is refused.</summary>
+    /// <summary>The configuration is rejected.</summary>
     Error,
 }
 
-/// <summary>One mistake in a configuration: where, what, and what to do about it. Never holds a secret's
+/// <summary>An error or warning about a configuration, with its location and remedy. It never contains a secret's
 /// value.</summary>
-/// <param name="Severity">Error or warning.</param>
-/// <param name="Place">The characters at fault.</param>
+/// <param name="Place">The offending characters.</param>
 /// <param name="Message">What is wrong, in lower case and without a full stop.</param>
 /// <param name="Hint">The remedy, or null when there is nothing to add.</param>
 public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, string Message, string? Hint = null)
 {
-    /// <summary>The code of diagnostics that have none of their own.</summary>
+    /// <summary>The code of diagnostics that have no specific code.</summary>
     public const string Invalid = "invalid";
 
-    /// <summary>What is wrong, without the hidden text of the place or the credentials of a quoted URL.</summary>
+    /// <summary>The message, with secrets from the source text and credentials in quoted URLs masked.</summary>
     public string Message { get => EmbeddedUrls.Redact(Redact(field)); init; } = Message;
 
-    /// <summary>The remedy, without the hidden text of the place; null when there is nothing to add.</summary>
+    /// <summary>The remedy, with secrets from the source text masked; null if there is none.</summary>
     public string? Hint { get => field is null ? null : Redact(field); init; } = Hint;
 
-    /// <summary>Names the kind of mistake in a word that stays the same over versions: <c>missing-comma</c>.</summary>
+    /// <summary>A stable identifier of the kind of mistake, such as <c>missing-comma</c>.</summary>
     public string Code { get; init; } = Invalid;
 
     /// <summary>Replaces the hint for a Promtail file; null if the hint fits both syntaxes.</summary>
     internal string? PromtailHint { get => field is null ? null : Redact(field); init; }
 
-    /// <summary>Lines of a configuration that do what the hint says; null for none.</summary>
+    /// <summary>Example configuration lines that apply the hint; null if there are none.</summary>
     internal string? Example { get; init; }
 
-    /// <summary>The same mistake before its message named an instance of its module; null if it names none.</summary>
+    /// <summary>The same diagnostic without the module instance in its message; null if the message names no
+    /// instance.</summary>
     internal Diagnostic? WithoutInstance { get; private init; }
 
     /// <summary>Appends the instance of the module to the message, unless it already names one.</summary>
@@ -52,6 +52,6 @@ public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, 
         return Hint is null ? $"{Place}: {severity}: {Message}" : $"{Place}: {severity}: {Message} ({Hint})";
     }
 
-    // When it is read, because the redactor runs the parser that creates diagnostics.
+    // Redact on reading, not on creation, because the redactor runs the parser, which creates diagnostics.
     private string Redact(string text) => Place.Length == 0 ? text : Place.Source.Redacted.ShowMessage(text, Place);
 }

@@ -7,30 +7,28 @@ public sealed class DiagnosticBag
     private readonly List<Diagnostic> _items = [];
     private readonly List<int> _suspects = []; // indexes of items
 
-    /// <summary>In the order of their discovery.</summary>
+    /// <summary>The diagnostics in order of discovery.</summary>
     public IReadOnlyList<Diagnostic> Items => _items;
 
     /// <summary>How many of the items are errors.</summary>
     public int ErrorCount { get; private set; }
 
-    /// <summary>Whether the configuration is refused.</summary>
+    /// <summary>Whether there is an error, so that the configuration is rejected.</summary>
     public bool HasErrors => ErrorCount > 0;
 
-    /// <summary>Adds an error.</summary>
     public void Error(SourcePlace place, string message, string? hint = null, string code = Diagnostic.Invalid) =>
         Add(new Diagnostic(DiagnosticSeverity.Error, place, message, hint) { Code = code });
 
-    /// <summary>Adds a warning.</summary>
     public void Warning(SourcePlace place, string message, string? hint = null, string code = Diagnostic.Invalid) =>
         Add(new Diagnostic(DiagnosticSeverity.Warning, place, message, hint) { Code = code });
 
-    /// <summary>Adds what another run collected.</summary>
     public void AddRange(IEnumerable<Diagnostic> diagnostics)
     {
         foreach (var diagnostic in diagnostics) Add(diagnostic);
     }
 
-    /// <summary>Adds one.</summary>
+    /// <summary>Adds a diagnostic. An error also turns the pending <see cref="Suspect"/> warnings into
+    /// errors.</summary>
     public void Add(Diagnostic diagnostic)
     {
         _items.Add(diagnostic);
@@ -50,7 +48,7 @@ public sealed class DiagnosticBag
         Warning(place, message, hint);
     }
 
-    /// <summary>By file (in order of appearance), line and column.</summary>
+    /// <summary>Returns the diagnostics sorted by file, in order of appearance, and then by line and column.</summary>
     public IReadOnlyList<Diagnostic> Sorted()
     {
         var files = new Dictionary<string, int>(StringComparer.Ordinal);

@@ -2,16 +2,15 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Diagnostics;
 
-/// <summary>
-/// Renders diagnostics for a terminal: place and message, the line at fault, carets below the characters at fault, a
-/// hint. Secrets are masked in the line shown.
-/// </summary>
+/// <summary>Renders diagnostics for a terminal: the location and message, the offending line with carets below it, and
+/// a hint. Secrets in the line are masked.</summary>
 public static class DiagnosticRenderer
 {
-    // A minified line would scroll the message out of sight.
+    // Longer lines are cut, because a minified line would scroll the message out of sight.
     private const int ExcerptMax = 160;
 
-    /// <summary>All of them, sorted by place, parted by blank lines; empty for none.</summary>
+    /// <summary>Renders all diagnostics, sorted by location and separated by blank lines. Returns "" if there are
+    /// none.</summary>
     public static string Render(DiagnosticBag diagnostics)
     {
         var text = new StringBuilder();
@@ -23,7 +22,7 @@ public static class DiagnosticRenderer
         return text.ToString();
     }
 
-    /// <summary>One of them, with a line end behind its last line.</summary>
+    /// <summary>Renders one diagnostic, ending with a newline.</summary>
     public static string Render(Diagnostic diagnostic)
     {
         var text = new StringBuilder();
@@ -53,7 +52,7 @@ public static class DiagnosticRenderer
         text.Append(number).Append(" | ");
         foreach (var character in shown) text.Append(char.IsControl(character) && character != '\t' ? '?' : character);
         text.Append('\n').Append(' ', number.Length).Append(" | ");
-        // Tabs are repeated, so that the carets stand below whatever width the terminal gives them.
+        // Tabs are copied, so that the carets line up whatever width the terminal gives a tab.
         foreach (var character in shown[..Math.Min(column - first, shown.Length)])
             text.Append(character == '\t' ? '\t' : ' ');
         text.Append('^', Math.Clamp(place.Length, 1, Math.Max(1, shown.Length - (column - first)))).Append('\n');

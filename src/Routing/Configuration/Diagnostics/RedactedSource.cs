@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Diagnostics;
 
-/// <summary>Knows which characters of a file are hidden, and shows its text and its errors without them.</summary>
+/// <summary>Knows which characters of a file are secret, and masks them in its text and in its error
+/// messages.</summary>
 internal sealed partial class RedactedSource(SourceFile source)
 {
     /// <summary>A message is compared with this many characters before and after the start of its place.</summary>
@@ -16,11 +17,13 @@ internal sealed partial class RedactedSource(SourceFile source)
 
     public bool HidesAny(SourcePlace place) => _hidden.AsSpan(place.Offset, place.Length).Contains(true);
 
-    /// <summary>Each hidden run becomes one mask, because its length would help to guess it.</summary>
+    /// <summary>Returns a range of the text. Each hidden run becomes one mask, because its length would help to guess
+    /// it.</summary>
     public string Show(int offset, int length, string mask = DisplayUrl.Mask) =>
         DisplayUrl.Replace(source.Text.AsSpan(offset, length), _hidden.AsSpan(offset, length), mask);
 
-    /// <summary>Each hidden character becomes a star, so that columns and carets still fit.</summary>
+    /// <summary>Returns a line in which each hidden character is a star, so that columns and carets still line
+    /// up.</summary>
     public string ShowLine(int line)
     {
         var text = source.LineText(line).ToArray();
@@ -30,7 +33,7 @@ internal sealed partial class RedactedSource(SourceFile source)
         return new string(text);
     }
 
-    /// <summary>Hides what a message repeats of the hidden text at its place.</summary>
+    /// <summary>Masks the parts of a message that repeat hidden text from the message's location.</summary>
     public string ShowMessage(string message, SourcePlace place)
     {
         var start = Math.Clamp(place.Offset, 0, _hidden.Length);
@@ -43,7 +46,7 @@ internal sealed partial class RedactedSource(SourceFile source)
         var text = source.Text[start..end];
         var visible = ShowLine(place.Line) + Show(start, end - start);
         message = Quoted().Replace(message, quote => ShowQuote(quote.Value, text, start, visible));
-        // An ordinary word such as "file" stays: a gap in a known sentence would give that password away.
+        // An ordinary word such as "file" stays: masking it in a known sentence would reveal that it is the password.
         var words = Word().Matches(text).Select(word => word.Value).ToHashSet();
         return Word().Replace(message, word =>
         {

@@ -5,8 +5,8 @@ namespace Weir.Routing.Configuration.Diagnostics;
 /// <summary>The text of one configuration file and where its lines begin. Immutable.</summary>
 public sealed class SourceFile
 {
-    /// <summary>Longest file that is read, in UTF-16 units; the largest known configurations are a hundredth of
-    /// it.</summary>
+    /// <summary>The maximum length of a file, in UTF-16 units. The largest known configurations are a hundredth of
+    /// this.</summary>
     public const int LengthMax = 16 * 1024 * 1024;
 
     internal const string NoUtf8 = "has bytes that are not UTF-8";
@@ -18,7 +18,7 @@ public sealed class SourceFile
     private readonly int[] _lineStarts;
 
     /// <param name="name">Shown in errors, usually the path as the operator gave it.</param>
-    /// <param name="text">A byte order mark at its beginning is taken off.</param>
+    /// <param name="text">The content. A leading byte order mark is removed.</param>
     public SourceFile(string name, string text)
     {
         Name = name;
@@ -26,37 +26,37 @@ public sealed class SourceFile
         _lineStarts = FindLineStarts(Text);
     }
 
-    /// <summary>Shown in errors.</summary>
+    /// <summary>The name that is shown in errors.</summary>
     public string Name { get; }
 
-    /// <summary>No line of it may be shown.</summary>
+    /// <summary>Whether the whole file is secret, so that none of its lines may be shown.</summary>
     public bool IsSecret { get; init; }
 
     /// <summary>The whole text without byte order mark.</summary>
     public string Text { get; }
 
-    /// <summary>Where bytes of the file were no text, and what to do; null: all were. Such a text must not be written
-    /// back.</summary>
+    /// <summary>A message with the first line that had invalid UTF-8, and the remedy; null if there is none. Damaged
+    /// text must not be written back to the file.</summary>
     public string? Damage => IsGarbled
         ? $"line {LineOf(Text.IndexOf(Replacement, StringComparison.Ordinal))} {NoUtf8}; {SaveAsUtf8}" : null;
 
-    /// <summary>The text as output may show it.</summary>
+    /// <summary>The text with its secrets masked, for output.</summary>
     internal RedactedSource Redacted => field ??= new RedactedSource(this);
 
     private bool IsGarbled { get; init; }
 
-    /// <summary>Decodes a file's bytes as <see cref="TextDecoding"/> does. Those that are no text become
-    /// U+FFFD.</summary>
+    /// <summary>Decodes a file's bytes as <see cref="TextDecoding"/> does. Invalid bytes become U+FFFD.</summary>
     public static SourceFile Decode(string name, ReadOnlySpan<byte> utf8)
     {
         var text = TextDecoding.Decode(utf8, out var isGarbled);
-        // Where lines end with CR alone, the first comment would take the whole file.
+        // If lines end with CR alone, the first comment would otherwise swallow the whole file.
         if (!text.Contains('\n', StringComparison.Ordinal)) text = text.Replace('\r', '\n');
         return new SourceFile(name, text) { IsGarbled = isGarbled };
     }
 
-    /// <summary>Reports the first bytes that were no text: an error, or a warning if only comments have some.</summary>
-    /// <param name="endOfComment">The offset behind the comment that an offset is in; null: it is in none.</param>
+    /// <summary>Reports the first invalid bytes as an error, or as a warning if they occur only in comments.</summary>
+    /// <param name="endOfComment">Returns the end offset of the comment that contains an offset, or null if it is not
+    /// in a comment.</param>
     internal void ReportDamage(DiagnosticBag diagnostics, Func<int, int?> endOfComment)
     {
         if (!IsGarbled) return;
@@ -67,20 +67,20 @@ public sealed class SourceFile
         else diagnostics.Warning(new SourcePlace(this, first, 1), $"this comment {NoUtf8}", SaveAsUtf8);
     }
 
-    /// <summary>Line of an offset, the first being 1.</summary>
+    /// <summary>Returns the 1-based line of an offset.</summary>
     public int LineOf(int offset)
     {
         var found = Array.BinarySearch(_lineStarts, offset);
         return found >= 0 ? found + 1 : ~found;
     }
 
-    /// <summary>Column of an offset in UTF-16 units, the first being 1.</summary>
+    /// <summary>Returns the 1-based column of an offset, in UTF-16 units.</summary>
     public int ColumnOf(int offset) => offset - _lineStarts[LineOf(offset) - 1] + 1;
 
     /// <summary>Offset of the first character of a line; the first line is 1.</summary>
     public int LineStart(int line) => _lineStarts[line - 1];
 
-    /// <summary>A line's text without its end; the first line is 1.</summary>
+    /// <summary>Returns the text of a 1-based line, without its line ending.</summary>
     public ReadOnlySpan<char> LineText(int line)
     {
         var start = _lineStarts[line - 1];

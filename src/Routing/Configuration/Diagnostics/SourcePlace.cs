@@ -1,21 +1,20 @@
 namespace Weir.Routing.Configuration.Diagnostics;
 
 /// <summary>A run of characters in a configuration file.</summary>
-/// <param name="Source">The file.</param>
 /// <param name="Offset">First character, in UTF-16 units from the beginning of the file.</param>
-/// <param name="Length">Characters; zero for a point, such as the end of the file.</param>
+/// <param name="Length">The number of characters; zero for a position, such as the end of the file.</param>
 public readonly record struct SourcePlace(SourceFile Source, int Offset, int Length)
 {
     /// <summary>Name of the file.</summary>
     public string File => Source.Name;
 
-    /// <summary>The first line is 1.</summary>
+    /// <summary>The 1-based line.</summary>
     public int Line => Source.LineOf(Offset);
 
-    /// <summary>The first column is 1.</summary>
+    /// <summary>The 1-based column.</summary>
     public int Column => Source.ColumnOf(Offset);
 
-    /// <summary>Offset just behind the last character.</summary>
+    /// <summary>The offset just after the last character.</summary>
     public int End => Offset + Length;
 
     /// <summary>The characters themselves.</summary>

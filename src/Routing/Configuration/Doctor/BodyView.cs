@@ -7,20 +7,20 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>The body of a block as checks read it: values by the names that the configuration uses, with their
-/// places.</summary>
-/// <param name="syntax">The block.</param>
-/// <param name="options">What it evaluates to while no component runs; references are unknown then.</param>
+/// <summary>A view of a block for the doctor's checks. It gives the values of arguments by name, and their
+/// locations.</summary>
+/// <param name="options">The block's option record, evaluated while no component runs, so references are
+/// unknown.</param>
 internal sealed class BodyView(BlockSyntax syntax, object options)
 {
     private readonly RecordSchema _schema = RecordSchema.Of(options.GetType());
 
-    /// <summary><c>loki.write</c>, <c>endpoint</c>, <c>stage.labels</c>.</summary>
+    /// <summary>The block's name, such as <c>loki.write</c>, <c>endpoint</c> or <c>stage.labels</c>.</summary>
     public string Name => syntax.Name;
 
     public BlockSyntax Syntax => syntax;
 
-    /// <summary>The block's name and label.</summary>
+    /// <summary>The location of the block's name and label.</summary>
     public SourcePlace Header => syntax.HeaderPlace;
 
     /// <summary>Null unless the block opens a port.</summary>
@@ -43,17 +43,17 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
         }
     }
 
-    /// <summary>This body and all nested in it.</summary>
+    /// <summary>This block and all blocks nested in it, at any depth.</summary>
     public IEnumerable<BodyView> All => Blocks.SelectMany(block => block.All).Prepend(this);
 
-    /// <summary>Whether the configuration gives the argument.</summary>
+    /// <summary>Whether the configuration sets the argument explicitly.</summary>
     public bool Gives(string argument) => AttributeOf(argument) is not null;
 
-    /// <summary>What the argument is, or its default; null where the block has no such argument.</summary>
+    /// <summary>Returns the argument's value or default; null if the block has no such argument.</summary>
     public object? Value(string argument) =>
         _schema.Arguments.TryGetValue(argument, out var slot) ? slot.Get(options) : null;
 
-    /// <summary>A text, also of other types that are written as one; "" for none.</summary>
+    /// <summary>Returns the argument's value as a string; "" if it has none.</summary>
     public string Text(string argument) => Value(argument) switch
     {
         Enum word => word.ToString().ToLowerInvariant(),
@@ -61,21 +61,24 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
         null => "",
     };
 
-    /// <summary>A list of texts, "" for each that is unknown; empty for anything else.</summary>
+    /// <summary>Returns the strings of a list argument, with "" for each unknown one. Empty for any other
+    /// type.</summary>
     public IReadOnlyList<string> Texts(string argument) => Value(argument) is IReadOnlyList<string?> texts
         ? [.. texts.Select(text => text ?? "")] : [];
 
-    /// <summary>The names and texts of a map; empty for anything else.</summary>
+    /// <summary>Returns the entries of a map argument. Empty for any other type.</summary>
     public IEnumerable<(string Name, string? Text)> Map(string argument)
     {
         if (Value(argument) is not IDictionary map) yield break;
         foreach (DictionaryEntry entry in map) yield return ((string)entry.Key, entry.Value?.ToString());
     }
 
-    /// <summary>Where the argument's value stands; the header where it is not given.</summary>
+    /// <summary>Returns the location of the argument's value, or of the block's header if the argument is not
+    /// set.</summary>
     public SourcePlace PlaceOf(string argument) => AttributeOf(argument)?.Value.Place ?? Header;
 
-    /// <summary>Where a field of the argument's map stands, or the map.</summary>
+    /// <summary>Returns the location of a field in a map argument, or of the argument if the field is not written
+    /// there.</summary>
     public SourcePlace PlaceOf(string argument, string field) =>
         FindField(argument, field)?.NamePlace ?? PlaceOf(argument);
 
@@ -86,11 +89,11 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
         return place.Source.Redacted.HidesAny(place);
     }
 
-    /// <summary>The attribute itself, or null.</summary>
+    /// <summary>Returns the syntax of the argument, or null if it is not set.</summary>
     public AttributeSyntax? AttributeOf(string argument) =>
         syntax.Body.Attributes.FirstOrDefault(attribute => attribute.Name == argument);
 
-    /// <summary>The attributes that hold a secret, or a list of some.</summary>
+    /// <summary>The attributes whose type is a secret or a list of secrets.</summary>
     public IEnumerable<AttributeSyntax> Secrets => syntax.Body.Attributes.Where(attribute =>
         _schema.Arguments.TryGetValue(attribute.Name, out var slot)
         && (ValueTypes.ListElement(slot.Type) ?? slot.Type) == typeof(Secret));

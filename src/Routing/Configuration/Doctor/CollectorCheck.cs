@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Collectors of <c>prometheus.exporter.unix</c> that are asked for and do not exist.</summary>
+/// <summary>Finds requested collectors of <c>prometheus.exporter.unix</c> that Weir does not have.</summary>
 internal sealed class CollectorCheck(IHostInspection host) : IConfigurationCheck
 {
     private static readonly string[] Lists = ["enable_collectors", "set_collectors"];

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Loading;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>A component, or a block of the node, with what feeds and uses it.</summary>
+/// <summary>A component or top-level settings block, with the components that feed and use it.</summary>
 internal sealed class ComponentView(ConfiguredBlock block, BodyView body)
 {
     public string Id => block.Id;
@@ -17,15 +17,16 @@ internal sealed class ComponentView(ConfiguredBlock block, BodyView body)
     /// <summary>The components that use an export of it other than the receiver.</summary>
     public List<ComponentView> UsedBy { get; } = [];
 
-    /// <summary>Whether something refers to it of which nothing more is known.</summary>
+    /// <summary>Whether a block that could not be analysed, such as an unsupported one, refers to this
+    /// component.</summary>
     public bool IsMentioned { get; set; }
 
     public bool IsSource => ComponentKinds.IsSource(Name);
 
-    /// <summary>It pushes to endpoints.</summary>
+    /// <summary>Whether the component is <c>loki.write</c> or <c>prometheus.remote_write</c>.</summary>
     public bool IsDestination => Name is "loki.write" or "prometheus.remote_write";
 
-    /// <summary>All sources whose lines come here, over whatever components.</summary>
+    /// <summary>Returns all sources whose data reaches this component, directly or indirectly.</summary>
     public IReadOnlyCollection<ComponentView> Sources() => [.. Upstream().Where(component => component.IsSource)];
 
     /// <summary>This component, and all that forward to it directly or indirectly.</summary>

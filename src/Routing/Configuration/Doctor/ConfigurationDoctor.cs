@@ -5,25 +5,23 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>
-/// Knows the mistakes of the field: configurations that load and do not do what their author means. All findings are
-/// warnings, each with place, cause, remedy and a code that stays.
-/// </summary>
+/// <summary>Checks for common mistakes: configurations that load, but do not do what their author intends. All findings
+/// are warnings, each with a location, a cause, a remedy and a stable code.</summary>
 public static class ConfigurationDoctor
 {
     /// <summary>Examines a configuration.</summary>
-    /// <param name="blocks">Its components and settings; those with mistakes are passed over.</param>
+    /// <param name="blocks">The components and settings blocks. Those with errors are skipped.</param>
     /// <param name="written">The files that the operator wrote; they may hold blocks that are not supported.</param>
-    /// <param name="host">Answers for the host that it is to run on.</param>
-    /// <param name="diagnostics">Gets the findings.</param>
-    /// <param name="isRunning">It is about to run: only <see cref="MattersWhileRunning"/> is looked for.
-    /// </param>
+    /// <param name="host">Inspects the host on which the configuration will run.</param>
+    /// <param name="diagnostics">Receives the findings.</param>
+    /// <param name="isRunning">Whether the configuration is about to run. Only the checks for
+    /// <see cref="MattersWhileRunning"/> run then.</param>
     public static void Examine(
         IReadOnlyList<ConfiguredBlock> blocks, IReadOnlyList<SyntaxTree> written, IHostInspection host,
         DiagnosticBag diagnostics, bool isRunning = false) =>
         Examine(blocks, written, host, diagnostics, isRunning, FleetRole.None);
 
-    /// <param name="role">Null: it is inferred from the configuration.</param>
+    /// <param name="role">If null, the role is inferred from the configuration.</param>
     /// <returns>The role that the checks assumed.</returns>
     internal static FleetRole Examine(
         IReadOnlyList<ConfiguredBlock> blocks, IReadOnlyList<SyntaxTree> written, IHostInspection host,

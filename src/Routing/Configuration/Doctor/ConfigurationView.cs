@@ -4,32 +4,32 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>A configuration as checks read it.</summary>
+/// <summary>A view of a configuration for the doctor's checks.</summary>
 internal sealed class ConfigurationView
 {
-    // What receives lines or samples exports the first, what receives telemetry the second.
+    // Components that receive lines or samples export "receiver", and OpenTelemetry components export "input".
     private static readonly string[] Receivers = ["receiver", "input"];
 
     private ConfigurationView(IReadOnlyList<ComponentView> components) => Components = components;
 
-    /// <summary>Components and blocks of the node, in file order.</summary>
+    /// <summary>The components and settings blocks, in file order.</summary>
     public IReadOnlyList<ComponentView> Components { get; }
 
-    /// <summary>Every body in it, nested ones too.</summary>
+    /// <summary>All blocks of the configuration, including nested ones.</summary>
     public IEnumerable<BodyView> Bodies => Components.SelectMany(component => component.Body.All);
 
-    /// <summary>The components of a name.</summary>
+    /// <summary>Returns the components with the given name, such as <c>loki.write</c>.</summary>
     public IEnumerable<ComponentView> Named(string name) => Components.Where(component => component.Name == name);
 
-    /// <param name="blocks">What is understood.</param>
-    /// <param name="written">May hold more: blocks that are not supported, or whose components are not known before
-    /// they run, also use what others export.</param>
+    /// <param name="blocks">The blocks that the loader has understood.</param>
+    /// <param name="written">The parsed files. They may have further blocks that use exports: unsupported ones, and
+    /// those whose components are not known before they run.</param>
     public static ConfigurationView Of(IReadOnlyList<ConfiguredBlock> blocks, IReadOnlyList<SyntaxTree> written)
     {
         var components = new Dictionary<string, ComponentView>(StringComparer.Ordinal);
         foreach (var block in blocks)
         {
-            // Its mistakes have been reported.
+            // A block with errors is skipped. They have been reported.
             if (block.Preview() is { } options)
                 components.TryAdd(block.Id, new ComponentView(block, new BodyView(block.Syntax, options)));
         }

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Stages that unwrap log files of containers, behind a source whose lines are not wrapped.</summary>
+/// <summary>Finds stages that unwrap container log files, but follow a source whose lines are not wrapped.</summary>
 internal sealed class ContainerFormatCheck : IConfigurationCheck
 {
     private const string Source = "loki.source.docker";

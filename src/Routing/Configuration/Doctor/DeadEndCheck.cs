@@ -52,8 +52,8 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
                     : "add endpoint { url = \"http://HOST:9090/api/v1/write\" }");
     }
 
-    /// <summary>A file does not show whether it is a writer's, and removing a writer's destination stops its hosts.
-    /// </summary>
+    /// <summary>Returns the remedy for a component that nothing feeds. A file does not show whether it is a writer's,
+    /// and removing a writer's destination stops its hosts.</summary>
     private string GetRemedyForUnused(ComponentView component)
     {
         var connect = TakesTelemetry(component.Name)
@@ -69,7 +69,7 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
     private static bool IsEmpty(BodyView body, string list) =>
         body.AttributeOf(list)?.Value is ArraySyntax { Elements.Count: 0 };
 
-    // Rules are often all that is wanted of loki.relabel, metrics of loki.process.
+    // loki.relabel is often used only for its exported rules, and loki.process only for its metrics.
     private static bool HasOtherUse(ComponentView component) => component.UsedBy.Count > 0 || component.IsMentioned
         || component.Body.All.Any(body => body.Name == "stage.metrics");
 

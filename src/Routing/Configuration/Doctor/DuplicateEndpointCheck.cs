@@ -5,7 +5,7 @@ internal sealed class DuplicateEndpointCheck : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)
     {
-        // Where the same source's lines go, or whose lines they are where the component is the same.
+        // Keyed by the origin of the lines: each source, and the loki.write itself for two endpoints in one component.
         var seen = new Dictionary<(object From, string Url, string Tenant, string Labels), BodyView>();
         foreach (var write in configuration.Named("loki.write"))
         {

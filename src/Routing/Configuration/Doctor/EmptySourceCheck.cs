@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Sources that are told to read nothing, or to send it nowhere. That is certain, whatever else
+/// <summary>Finds sources with an empty <c>targets</c> or <c>forward_to</c>. That is a mistake whatever else
 /// runs.</summary>
 internal sealed class EmptySourceCheck : IConfigurationCheck
 {
@@ -34,7 +34,8 @@ internal sealed class EmptySourceCheck : IConfigurationCheck
         }
     }
 
-    /// <summary>Also those that get the targets through other components, such as <c>discovery.relabel</c>.</summary>
+    /// <summary>Lists the components that use blackbox probes, also through other components such as
+    /// <c>discovery.relabel</c>.</summary>
     private static List<ComponentView> ListUsersOfProbes(ConfigurationView configuration)
     {
         var users = configuration.Named("prometheus.exporter.blackbox").ToList();

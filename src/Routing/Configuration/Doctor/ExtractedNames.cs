@@ -8,7 +8,7 @@ internal sealed class ExtractedNames
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private bool _isOpen;
 
-    /// <param name="pipeline">With stages in it, at any depth.</param>
+    /// <param name="pipeline">A component that contains stages, at any depth.</param>
     public static ExtractedNames Of(BodyView pipeline)
     {
         var names = new ExtractedNames();
@@ -16,10 +16,11 @@ internal sealed class ExtractedNames
         return names;
     }
 
-    /// <summary>Whether a stage may extract the name: those that take names from lines may extract any.</summary>
+    /// <summary>Whether a stage may extract the name. Stages that take their names from the lines may extract any
+    /// name.</summary>
     public bool MayHold(string name) => _isOpen || _names.Contains(name);
 
-    /// <summary>The names of <c>&lt;name&gt;</c> in a pattern.</summary>
+    /// <summary>Returns the names of the <c>&lt;name&gt;</c> captures in a pattern.</summary>
     public static IEnumerable<string> GroupsOf(string pattern) =>
         pattern.Split('<').Skip(1).Select(part => part.Split('>')[0]);
 

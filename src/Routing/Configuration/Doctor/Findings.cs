@@ -2,19 +2,20 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Gets what checks find. Findings about text that the operator did not write are left out.</summary>
+/// <summary>Collects the findings of the checks. Findings about text that the operator did not write are left
+/// out.</summary>
 internal sealed class Findings(IReadOnlySet<SourceFile> written, DiagnosticBag diagnostics)
 {
     private readonly HashSet<(SourcePlace, string)> _told = [];
 
-    /// <param name="code">Names the kind of mistake; stays the same over versions.</param>
-    /// <param name="place">The characters at fault.</param>
+    /// <param name="code">A stable identifier of the kind of mistake.</param>
+    /// <param name="place">The offending characters.</param>
     /// <param name="cause">What is wrong.</param>
     /// <param name="remedy">What to do about it.</param>
     /// <param name="promtailRemedy">The same for a Promtail file, if the remedy uses Alloy syntax.</param>
     public void Add(string code, SourcePlace place, string cause, string remedy, string? promtailRemedy = null)
     {
-        // What stands in a declaration is found as often as it is used.
+        // A mistake in a declaration is found once for each use, but is reported only once.
         if (!written.Contains(place.Source) || !_told.Add((place, cause))) return;
         diagnostics.Add(new Diagnostic(DiagnosticSeverity.Warning, place, cause, remedy)
         {

@@ -8,9 +8,9 @@ internal enum FleetRole
     /// <summary>The node is standalone, or only a file is checked.</summary>
     None = 0,
 
-    /// <summary>Writers have the endpoints of its destinations.</summary>
+    /// <summary>The node is a host: the writers have the endpoints of its destinations.</summary>
     Host = 1,
 
-    /// <summary>Hosts send to its destinations.</summary>
+    /// <summary>The node is a writer: hosts send to its destinations.</summary>
     Writer = 2,
 }

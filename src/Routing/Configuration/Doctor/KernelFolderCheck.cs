@@ -2,9 +2,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Exporters that are to read the kernel's files where there are none.</summary>
-/// <remarks>A file for a container is often checked outside of it: there <c>/rootfs/proc</c> is no mistake while there
-/// is no <c>/rootfs</c> either.</remarks>
+/// <summary>Finds exporters whose <c>procfs_path</c> does not exist on this host.</summary>
+/// <remarks>A container's configuration is often checked outside the container. So <c>/rootfs/proc</c> is not reported
+/// if <c>/rootfs</c> does not exist either.</remarks>
 internal sealed class KernelFolderCheck(IHostInspection host) : IConfigurationCheck
 {
     private const string Argument = "procfs_path";

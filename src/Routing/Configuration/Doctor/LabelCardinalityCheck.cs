@@ -5,13 +5,15 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Labels that take a value a request: each value is a stream, which Loki is not made for.</summary>
+/// <summary>Finds high-cardinality labels, such as a request id. Each value creates a stream, which Loki is not
+/// designed for.</summary>
 internal sealed class LabelCardinalityCheck : IConfigurationCheck
 {
     private const string Code = "label-cardinality";
     private const string DiscoveryRelabel = "discovery.relabel";
 
-    /// <summary>Like <c>containerd://0f3a…</c>: what stands before the identifier takes few values.</summary>
+    /// <summary>Has values like <c>containerd://0f3a…</c>. The part before the identifier has low
+    /// cardinality.</summary>
     private const string PodContainer = "__meta_kubernetes_pod_container_id";
 
     private static readonly string[] SettingActions = ["replace", "lowercase", "uppercase"];
@@ -21,14 +23,14 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         var removedSomewhere = RemovedBy(configuration.Bodies);
         foreach (var component in configuration.Components)
         {
-            // What rules set goes to some pipeline, which may take it off again.
+            // A label that a rule sets can go to any pipeline, which may remove it again.
             var removed = component.Name == "loki.process" ? RemovedBy(component.Body.All) : removedSomewhere;
             var extracted = ExtractedNames.Of(component.Body);
             foreach (var body in component.Body.All) Examine(component, body, extracted, removed, findings);
         }
     }
 
-    /// <summary>Whether the labels that its rules set end up on samples, and on no lines.</summary>
+    /// <summary>Whether the labels that the component's rules set end up only on samples, and not on lines.</summary>
     private static bool LabelsOnlySamples(ComponentView component)
     {
         List<ComponentView> reached = [component];
@@ -39,7 +41,7 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
             && users.TrueForAll(user => user.Name.StartsWith("prometheus.", StringComparison.Ordinal));
     }
 
-    /// <returns>Labels that stages take off again: these make no streams.</returns>
+    /// <returns>The labels that stages remove again, and that therefore create no streams.</returns>
     private static HashSet<string> RemovedBy(IEnumerable<BodyView> bodies)
     {
         var removed = new HashSet<string>(StringComparer.Ordinal);
@@ -75,7 +77,7 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         {
             var source = string.IsNullOrEmpty(given) ? label : given;
             var place = body.PlaceOf("values", label);
-            // Anything else may be a label with which lines come.
+            // Only these names are taken for intended constants. Any other may be a label that the lines already have.
             var isText = source != label && RiskyLabels.IsText(source);
             var isConstant = isText && !extracted.MayHold(source);
             var reason = FindReason(label, source, removed);
@@ -134,7 +136,7 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
 
     private static void ReportLabel(string label, string source, string reason, SourcePlace place, Findings findings)
     {
-        if (source.StartsWith("__", StringComparison.Ordinal)) source = label; // no stage sees the other
+        if (source.StartsWith("__", StringComparison.Ordinal)) source = label; // stages cannot see __ labels
         findings.Add(Code, place, $"label \"{label}\" holds {reason}: every new value becomes a new stream",
             $"use stage.structured_metadata {{ values = {{{label} = \"{source}\"}} }}, which queries can also filter "
             + "on, or limit it with cardinality_guard in loki.write",

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Labels whose names Alloy takes and Loki refuses, with all lines of their streams.</summary>
+/// <summary>Finds label names that Alloy accepts, but for which Loki rejects all lines of the stream.</summary>
 internal sealed class LabelNameCheck : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)

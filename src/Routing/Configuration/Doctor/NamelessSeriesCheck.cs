@@ -3,7 +3,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Rules that take the name away from samples: no endpoint stores a series without one.</summary>
+/// <summary>Finds rules that remove the metric name. No endpoint stores a series without a name.</summary>
 internal sealed class NamelessSeriesCheck : IConfigurationCheck
 {
     private const string Code = "drops-name";

@@ -2,13 +2,14 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Regular expressions that no text can match, or none of the texts they are given.</summary>
+/// <summary>Finds regular expressions that can never match, either at all or for the values that they are
+/// given.</summary>
 internal sealed class NeverMatchingCheck : IConfigurationCheck
 {
     private const string Code = "regex-never-matches";
     private const string ContainerName = "__meta_docker_container_name";
 
-    // Where patterns stand. Those of rules must match the whole value.
+    // The arguments that contain regular expressions. Those of rules must match the whole value.
     private static readonly (string Block, string Argument)[] Patterns =
     [
         ("rule", "regex"), ("stage.regex", "expression"), ("stage.drop", "expression"),

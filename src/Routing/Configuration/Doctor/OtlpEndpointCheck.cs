@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Exporters of OpenTelemetry whose endpoint speaks something else than they do.</summary>
+/// <summary>Finds OpenTelemetry exporters whose endpoint does not fit their protocol, TLS setting or path.</summary>
 internal sealed class OtlpEndpointCheck : IConfigurationCheck
 {
     private const string Code = "otlp-endpoint";

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Endpoints whose host is a text that somebody meant to replace: it loads, and every push fails.</summary>
+/// <summary>Finds endpoints whose host is a placeholder. The configuration loads, but every push fails.</summary>
 internal sealed class PlaceholderHostCheck : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)

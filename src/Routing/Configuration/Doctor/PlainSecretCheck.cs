@@ -22,7 +22,8 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
 
     private static readonly string[] WithFile = ["password", "bearer_token", "client_secret", "credentials"];
 
-    /// <summary>Hidden, but seldom a credential: the body of a request, and the modules of an exporter.</summary>
+    /// <summary>Arguments that are masked but seldom credentials: the body of a request, and the modules of an
+    /// exporter.</summary>
     private static readonly string[] Texts = ["body", "config"];
 
     private static readonly string[] Headers = ["headers", "http_headers"];
@@ -54,7 +55,7 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
     private static IReadOnlyList<ExpressionSyntax> ValuesOf(ExpressionSyntax value) =>
         value is ArraySyntax list ? list.Elements : [value];
 
-    // The address of a broker is a secret for the password that may stand in it.
+    // A URL, such as a broker's address, is typed as a secret, but is only a credential if it has a password.
     private static bool IsPlain(ExpressionSyntax value) =>
         value is LiteralSyntax { Value: StringValue { Text.Length: > 0 } text }
         && (!IsUrl(text.Text, out var hasPassword) || hasPassword);

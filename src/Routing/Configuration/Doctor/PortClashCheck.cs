@@ -1,6 +1,6 @@
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Listeners that want the same port: only the first gets it.</summary>
+/// <summary>Finds listeners with the same port. Only the first one can bind it.</summary>
 internal sealed class PortClashCheck : IConfigurationCheck
 {
     private static readonly string[] AnyAddress = ["", "0.0.0.0", "::", "[::]"];
@@ -35,7 +35,7 @@ internal sealed class PortClashCheck : IConfigurationCheck
         }
     }
 
-    /// <param name="Argument">Has the port.</param>
+    /// <param name="Argument">The name of the argument that sets the port.</param>
     private sealed record Listener(
         ComponentView Owner, BodyView Body, string Argument, string Address, string Port, bool IsUdp)
     {

@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Endpoints whose address is that of Loki, but not of its push API: the path is used as it stands.</summary>
+/// <summary>Finds endpoint URLs whose path is not that of the push API. Weir uses the path exactly as it is
+/// written.</summary>
 internal sealed class PushPathCheck : IConfigurationCheck
 {
     private const string Code = "push-path";
@@ -17,7 +18,7 @@ internal sealed class PushPathCheck : IConfigurationCheck
             if (!HttpAddress.TryParse(endpoint.Text("url"), out var url, out _)
                 || HttpAddress.PlaceholderOf(url) is not null
                 || url.AbsolutePath.TrimEnd('/').EndsWith("/push", StringComparison.Ordinal)) continue;
-            // Without user and password, which may stand in it.
+            // Omit the user and password that the URL may contain.
             var server = url.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
             if (url.AbsolutePath.EndsWith(WritePath, StringComparison.Ordinal))
                 findings.Add(Code, endpoint.PlaceOf("url"),

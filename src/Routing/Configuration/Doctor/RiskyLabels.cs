@@ -41,25 +41,26 @@ internal static class RiskyLabels
         .SelectMany(kind => kind.Words.Select(word => (word, kind.Reason)))
         .ToDictionary(pair => pair.word, pair => pair.Reason, StringComparer.OrdinalIgnoreCase);
 
-    // What discovery gives that ends alike but stays small in number.
+    // Discovery labels that contain a container or pod id, unlike the other labels that begin with __.
     private static readonly string[] ContainerIds =
         ["__meta_docker_container_id", "__meta_kubernetes_pod_uid", "__meta_kubernetes_pod_container_id"];
 
-    // What takes the place of a name where a constant is meant.
+    // Severities, which people write as the source of a label when they mean a constant value.
     private static readonly HashSet<string> Levels = new(StringComparer.OrdinalIgnoreCase)
     {
         "emergency", "emerg", "alert", "critical", "crit", "fatal", "error", "err", "warning", "warn", "notice", "info",
         "information", "debug", "trace",
     };
 
-    /// <summary>A severity, or the name of a line's text: as the source of a label it is rather a constant.</summary>
+    /// <summary>Whether a label's source is a severity or a word for a line's text, and so was probably meant as a
+    /// constant.</summary>
     public static bool IsText(string source) =>
         Levels.Contains(source) || ReasonForField(source) == Kinds[^1].Reason;
 
     /// <summary>Like <see cref="ReasonFor"/>, for the name of a field that a stage has extracted from a line.</summary>
     public static string? ReasonForField(string name) => IsStack(name) ? Kinds[^1].Reason : ReasonFor(name);
 
-    /// <returns>What such a label holds; null for one that takes few values as far as its name tells.</returns>
+    /// <returns>What such a label contains, such as "an identifier"; null if its name suggests few values.</returns>
     public static string? ReasonFor(string name)
     {
         if (ContainerIds.Contains(name)) return Kinds[0].Reason;
@@ -67,6 +68,6 @@ internal static class RiskyLabels
         return Reasons.GetValueOrDefault(name.Replace('-', '_').Replace('.', '_'));
     }
 
-    // In a line it is a stack trace. As a label, it names a project of Compose or Swarm.
+    // As a field of a line, "stack" is a stack trace. As a label, it names a Compose or Swarm project.
     private static bool IsStack(string name) => name.Equals("stack", StringComparison.OrdinalIgnoreCase);
 }

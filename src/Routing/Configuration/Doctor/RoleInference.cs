@@ -19,7 +19,8 @@ internal static class RoleInference
     private static bool IsDestination(ComponentView component) =>
         component.IsDestination || component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp";
 
-    /// <summary>Its other settings, such as <c>external_labels</c>, apply where data is collected.</summary>
+    /// <summary>Whether a destination has no endpoint. Its other settings, such as <c>external_labels</c>, apply where
+    /// data is collected.</summary>
     private static bool IsOnlyNamed(ComponentView destination) =>
         !destination.Body.Blocks.Any(block => block.Name is "endpoint" or "client");
 

@@ -2,7 +2,7 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Templates that fail for every line that reaches a part of them.</summary>
+/// <summary>Finds templates with a call that fails for every line that reaches it.</summary>
 internal sealed class TemplateFaultCheck : IConfigurationCheck
 {
     private static readonly Dictionary<string, string> Arguments = new(StringComparer.Ordinal)

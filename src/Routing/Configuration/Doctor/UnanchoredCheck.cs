@@ -2,7 +2,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Patterns for the beginning of a block of lines that match within a line as well.</summary>
+/// <summary>Finds <c>firstline</c> patterns of <c>stage.multiline</c> that also match in the middle of a
+/// line.</summary>
 internal sealed class UnanchoredCheck : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)
@@ -11,7 +12,7 @@ internal sealed class UnanchoredCheck : IConfigurationCheck
         {
             if (stage.Name != "stage.multiline" || !stage.Gives("firstline")) continue;
             var pattern = stage.Text("firstline");
-            // What matches behind any beginning of a line is not bound to it.
+            // A pattern is unanchored if it can still match after an arbitrary first character.
             if (pattern.Length == 0 || pattern.Contains("(?m", StringComparison.Ordinal)
                 || !PatternReach.CanMatch($"(?s:.)(?:{pattern})(?s:.*)", isAnchored: true)) continue;
             findings.Add("regex-unanchored", stage.PlaceOf("firstline"),

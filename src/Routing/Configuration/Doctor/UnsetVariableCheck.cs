@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Environment variables that are read and not set, unless something stands in for them.</summary>
+/// <summary>Finds environment variables that are read but not set, unless <c>coalesce</c> supplies a default.</summary>
 internal sealed class UnsetVariableCheck(IHostInspection host) : IConfigurationCheck
 {
     public const string Code = "unset-variable";

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Rules for samples on a node that only pushes: agents have applied theirs before.</summary>
+/// <summary>Finds <c>write_relabel_config</c> rules on a node that is only a writer. They have no effect, because the
+/// agents apply their own rules.</summary>
 internal sealed class WriterRulesCheck : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)

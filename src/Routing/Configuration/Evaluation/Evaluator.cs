@@ -7,10 +7,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Evaluation;
 
-/// <summary>Computes expressions. Unknown values (a static check) go through every operator, access and call.</summary>
+/// <summary>Evaluates expressions. In a static check, unknown values propagate through every operator, access and
+/// call.</summary>
 public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
 {
-    /// <returns>Null when something is wrong; it has been reported.</returns>
+    /// <returns>Null if there is an error, which has been reported.</returns>
     public Value? Evaluate(ExpressionSyntax expression) => expression switch
     {
         LiteralSyntax literal => literal.Value,
@@ -136,7 +137,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
         if (function is UnknownValue) return function;
         if (function is not FunctionValue callable)
             return Fail(call.Function.Place, $"expected a function before \"(\", got {function.TypeName}");
-        // A variable that is not set counts as empty, unless nothing else has a value and it comes last.
+        // An unset variable counts as empty, unless it is the last argument and no other one has a value.
         if (callable.Name == StandardLibrary.Coalescing && arguments.Count > 0
             && (!IsUnset(arguments[^1])
                 || arguments.Exists(value => !IsUnset(value) && !ValueEquality.IsEmpty(value))))

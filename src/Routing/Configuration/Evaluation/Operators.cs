@@ -114,7 +114,7 @@ internal static class Operators
         return Math.Abs(near) < 1e38 ? NumberValue.Of(left * right) : NumberValue.Of(near);
     }
 
-    // A negative power of a whole number is cut to a whole number, as division is.
+    // A negative power of an integer is truncated to an integer, as in division.
     private static NumberValue Power(Int128 number, Int128 power)
     {
         if (number == 1 || power == 0) return NumberValue.Of(Int128.One);

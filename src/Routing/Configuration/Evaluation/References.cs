@@ -5,11 +5,11 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Evaluation;
 
 /// <summary>A name with the fields accessed in it: <c>loki.write.default.receiver</c>.</summary>
-/// <param name="Path">Its parts; at least one.</param>
-/// <param name="Place">The whole path.</param>
+/// <param name="Path">The names in the path; at least one.</param>
+/// <param name="Place">The location of the whole path.</param>
 public sealed record Reference(IReadOnlyList<string> Path, SourcePlace Place)
 {
-    /// <summary>As the configuration writes it.</summary>
+    /// <summary>Returns the dotted path.</summary>
     public override string ToString() => string.Join('.', Path);
 }
 
@@ -32,7 +32,8 @@ public static class References
         return found;
     }
 
-    /// <summary>Parts a chain of accesses into what it begins with and the fields, in order.</summary>
+    /// <summary>Splits a chain of field accesses. Returns its root expression, and pushes the accesses so that they pop
+    /// in source order.</summary>
     internal static ExpressionSyntax Flatten(ExpressionSyntax expression, Stack<AccessSyntax> accesses)
     {
         while (expression is AccessSyntax access)

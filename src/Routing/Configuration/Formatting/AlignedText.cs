@@ -2,22 +2,22 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Formatting;
 
-/// <summary>Lines of cells. A cell is as wide as the widest of its column, and a column ends at the first line that
-/// does not have it. The last cell of a line belongs to no column.</summary>
+/// <summary>Aligns lines of cells into columns. A cell is padded to the widest cell of its column, and a column ends at
+/// the first line that does not have it. The last cell of a line belongs to no column.</summary>
 internal sealed class AlignedText
 {
     private const int TabWidth = 8;
 
     private readonly StringBuilder _text = new();
-    private readonly List<List<Cell>> _lines = [[]]; // since columns last ended
+    private readonly List<List<Cell>> _lines = [[]]; // the lines since the columns last ended
     private readonly StringBuilder _cell = new();
-    private int _keptTo; // what lies before it in _cell keeps its blanks
+    private int _keptTo; // blanks before this index in _cell are never trimmed
 
     public bool IsEmpty => _text.Length == 0 && _cell.Length == 0 && _lines is [[]];
 
     public void Append(string text) => _cell.Append(text);
 
-    /// <summary>Blanks at its end stay.</summary>
+    /// <summary>Appends text whose trailing blanks are not trimmed.</summary>
     public void AppendKept(string text)
     {
         _cell.Append(text);
@@ -48,7 +48,7 @@ internal sealed class AlignedText
 
     private static bool HasColumn(List<Cell> line, int column) => column < line.Count - 1;
 
-    /// <summary>Gives the cells of a column, and of those right of it, their widths.</summary>
+    /// <summary>Computes the widths of a column and of the columns to its right.</summary>
     private void Align(int from, int to, int column)
     {
         for (var first = from; first < to; first++)
@@ -95,10 +95,10 @@ internal sealed class AlignedText
 
         public int KeptTo => keptTo;
 
-        /// <summary>In characters as a reader counts them.</summary>
+        /// <summary>The length in Unicode code points.</summary>
         public int Length { get; } = text.EnumerateRunes().Count();
 
-        /// <summary>With what fills it up; 0 for the last of a line.</summary>
+        /// <summary>The width including padding; 0 for the last cell of a line.</summary>
         public int Width { get; set; }
     }
 }

@@ -11,7 +11,7 @@ internal static class ConfigurationDiff
 
     private const int ContextLines = 3;
 
-    /// <summary>8 MB. A larger changed region is shown as replaced entirely.</summary>
+    /// <summary>Limits the comparison table to 8 MB. A larger changed region is shown as replaced entirely.</summary>
     private const long CellsMax = 4_000_000;
 
     /// <summary>Pairs the files by name.</summary>

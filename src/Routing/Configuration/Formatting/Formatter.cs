@@ -4,19 +4,16 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Formatting;
 
-/// <summary>
-/// Brings a file into the one layout, that of <c>alloy fmt</c>: tabs, aligned equals signs and trailing comments, at
-/// most one blank line. It changes no token but commas at the ends of lists and lines and the quotes of names. Comments
-/// and raw strings stay as they are. Formatting its result again changes nothing.
-/// </summary>
+/// <summary>Formats a file like <c>alloy fmt</c>: tabs, aligned equals signs and trailing comments, and at most one
+/// blank line in a row. The only tokens that it changes are commas at the ends of lists and lines, and the quotes of
+/// names. Comments and raw strings are kept. Formatting is idempotent.</summary>
 public static class Formatter
 {
-    // A comment behind the last argument of a call moves once a pass until it stands behind the call.
+    // A comment after the last argument of a call moves one step per pass, until it follows the call.
     private const int PassesMax = 6;
 
-    /// <param name="source">The file.</param>
-    /// <param name="diagnostics">Gets the syntax errors, and what it mends.</param>
-    /// <returns>The formatted text, or null when the file has a syntax error: its layout then says little.</returns>
+    /// <param name="diagnostics">Receives the syntax errors, including those that formatting fixes.</param>
+    /// <returns>The formatted text, or null if the file has a syntax error.</returns>
     public static string? Format(SourceFile source, DiagnosticBag diagnostics)
     {
         var tree = Parser.Parse(source);
@@ -28,7 +25,7 @@ public static class Formatter
         return Format(Parser.Parse(new SourceFile(source.Name, text)), placesAll: false) ?? text;
     }
 
-    /// <returns>Null when a comment that moved would change what the file says, or moves on and on.</returns>
+    /// <returns>Null if a moved comment would change the meaning of the file, or the text does not stabilise.</returns>
     private static string? Format(SyntaxTree tree, bool placesAll)
     {
         var before = "";

@@ -3,11 +3,11 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Formatting;
 
-/// <summary>What stands between two tokens. It is written with the token behind it, because a comment may come
-/// first.</summary>
+/// <summary>The whitespace between two tokens. It is written together with the following token, because a comment may
+/// come first.</summary>
 internal enum Gap : byte
 {
-    /// <summary>One that a comment has taken the place of.</summary>
+    /// <summary>A gap that a comment has replaced.</summary>
     None,
     Blank,
 
@@ -35,7 +35,7 @@ internal sealed class LayoutWriter(SourceFile source, IReadOnlyList<Token> comme
     private bool _isLineStart = true;
     private bool _endsWithNumber;
 
-    // Where in the source the next token is thought to stand: behind the last one, unless At said otherwise.
+    // The assumed source position of the next token: right after the last one, unless At has set it.
     private int _offset;
     private int _line = 1;
 
@@ -76,7 +76,7 @@ internal sealed class LayoutWriter(SourceFile source, IReadOnlyList<Token> comme
         return this;
     }
 
-    /// <summary>Writes the comments that are left.</summary>
+    /// <summary>Writes the remaining comments, and returns the whole text.</summary>
     public string End()
     {
         while (_comments < comments.Count) WriteComment(comments[_comments++], int.MaxValue);
@@ -104,7 +104,7 @@ internal sealed class LayoutWriter(SourceFile source, IReadOnlyList<Token> comme
         EndLines(lineEnds, endsColumns);
     }
 
-    /// <param name="nextLine">Of the token behind it.</param>
+    /// <param name="nextLine">The source line of the token after the comment.</param>
     private void WriteComment(Token comment, int nextLine)
     {
         var line = source.LineOf(comment.Offset);
@@ -125,7 +125,8 @@ internal sealed class LayoutWriter(SourceFile source, IReadOnlyList<Token> comme
         return text[0] == '#' ? string.Concat("//", text.AsSpan(1)) : text;
     }
 
-    /// <summary>The comment takes the place of the first gap; the indents before it count for the comment.</summary>
+    /// <summary>Starts a line for a comment. The comment replaces the first gap, and the indents before that gap apply
+    /// to it.</summary>
     private void StartLine(int lineEnds)
     {
         var first = _gaps.FindIndex(gap => gap is not (Gap.Indent or Gap.Unindent));
@@ -181,7 +182,7 @@ internal sealed class LayoutWriter(SourceFile source, IReadOnlyList<Token> comme
         for (var i = 0; i < _indent; i++) _text.EndCell();
     }
 
-    /// <summary>What spans lines, a raw string or a comment, keeps every character of them.</summary>
+    /// <summary>Writes a token or comment. Multi-line raw strings and comments keep every character.</summary>
     private void WriteText(string text, bool isKept)
     {
         WriteIndent();

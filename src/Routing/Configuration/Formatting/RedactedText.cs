@@ -2,8 +2,8 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Formatting;
 
-/// <summary>The text of a configuration file as it may be shown: each credential is three stars, all else stays on its
-/// line.</summary>
+/// <summary>Returns the text of a configuration file for display. Each credential becomes three stars, and all other
+/// text stays on its line.</summary>
 public static class RedactedText
 {
     public static string Of(SourceFile source) => source.IsSecret ? "" : source.Redacted.Show(0, source.Text.Length);

@@ -6,8 +6,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Formatting;
 
-/// <summary>Writes a file's statements: which gaps stand between their tokens.</summary>
-/// <remarks>The layout is that of <c>alloy fmt</c>: a check with the one accepts what the other wrote.</remarks>
+/// <summary>Writes a file's statements, and decides which whitespace goes between their tokens.</summary>
+/// <remarks>The layout is that of <c>alloy fmt</c>, so each formatter's check accepts the other's output.</remarks>
 internal sealed class SyntaxWriter
 {
     private readonly SourceFile _source;
@@ -23,8 +23,8 @@ internal sealed class SyntaxWriter
         _writer = new LayoutWriter(_source, [.. tree.Tokens.Where(token => token.Kind == TokenKind.Comment)]);
     }
 
-    /// <param name="placesAll">False as <c>alloy fmt</c> does it: parentheses and names behind a point are thought to
-    /// follow what is before them at once, and a comment in between comes out behind them.</param>
+    /// <param name="placesAll">If false, behaves like <c>alloy fmt</c>: parentheses and names after a dot are assumed
+    /// to follow the previous token directly, so a comment in between moves after them.</param>
     public static string Write(SyntaxTree tree, bool placesAll)
     {
         var writer = new SyntaxWriter(tree, placesAll);
@@ -36,7 +36,8 @@ internal sealed class SyntaxWriter
 
     private bool IsSameLine(int offset, int other) => _source.LineOf(offset) == _source.LineOf(other);
 
-    /// <summary>The place of a token that is written where the last one ended, unless all are placed.</summary>
+    /// <summary>Sets the source position of a token only if all tokens are placed. Otherwise it follows the previous
+    /// token directly.</summary>
     private LayoutWriter Near(int offset) => _placesAll ? _writer.At(offset) : _writer;
 
     private void WriteStatements(IReadOnlyList<StatementSyntax> statements)
@@ -138,7 +139,7 @@ internal sealed class SyntaxWriter
             before = elements[i].Place.End;
         }
 
-        // The indent is that of a comment behind the last element.
+        // The indent applies to a comment after the last element.
         if (elements.Count > 0 && !IsSameLine(before, close))
             _writer.Write(",").Add(Gap.Indent, Gap.Break, Gap.Unindent);
         _writer.At(close).Write("]");
@@ -156,7 +157,7 @@ internal sealed class SyntaxWriter
                 _writer.Add(i > 0 && IsOneLine(fields[i - 1].Value.Place) ? Gap.Line : Gap.Break);
             else if (i > 0)
                 _writer.Add(Gap.Blank);
-            // As it stands: escapes in a name are not decoded.
+            // Written verbatim: escapes in a name are not decoded.
             _writer.At(field.NamePlace.Offset).Write(field.NamePlace.Text.ToString())
                 .Add(Gap.Column).Write("=").Add(Gap.Blank);
             WriteExpression(field.Value);

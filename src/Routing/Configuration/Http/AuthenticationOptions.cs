@@ -84,7 +84,7 @@ public sealed record OAuth2Options : IValidated
     [Argument("endpoint_params")]
     public IReadOnlyDictionary<string, string> EndpointParameters { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The proxy to the token's server.</summary>
+    /// <summary>The proxy for token requests.</summary>
     [Inline]
     public ProxyOptions Proxy { get; init; } = new();
 
@@ -92,16 +92,16 @@ public sealed record OAuth2Options : IValidated
     [Block("tls_config")]
     public TlsOptions? Tls { get; init; }
 
-    /// <summary>File with the id, for the components that have an argument for it, as the next two.</summary>
+    /// <summary>File with the client ID. Only some components have an argument for it.</summary>
     public string ClientIdFile { get; init; } = "";
 
-    /// <summary>Longest wait for a token; zero for the usual time.</summary>
+    /// <summary>The timeout of a token request; zero for the default.</summary>
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>How long before its expiry a token is renewed; zero for the usual time.</summary>
+    /// <summary>How long before its expiry a token is renewed; zero for the default.</summary>
     internal TimeSpan ExpiryBuffer { get; init; }
 
-    /// <summary>Parameters of the token request whose names may come several times.</summary>
+    /// <summary>Token request parameters whose names may be repeated.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> RepeatedParameters { get; init; } = [];
 
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Http;
 
-/// <summary>A cloud of Azure: each has its own servers.</summary>
+/// <summary>An Azure cloud. Each has its own servers.</summary>
 public enum AzureCloud : byte
 {
     [Spelling("AzurePublic")]
@@ -19,7 +19,7 @@ public enum AzureCloud : byte
 /// <summary><c>azuread</c> gets tokens for Azure Monitor.</summary>
 public sealed record AzureAdOptions : IValidated
 {
-    /// <summary>Ends the scope that stands for all of a resource.</summary>
+    /// <summary>The suffix of the scope that covers a whole resource.</summary>
     private const string Whole = "/.default";
 
     /// <summary>The cloud that the workspace is in.</summary>
@@ -46,7 +46,7 @@ public sealed record AzureAdOptions : IValidated
     [Block("workload_identity")]
     public AzureOtherOptions? WorkloadIdentity { get; init; }
 
-    /// <summary>What tokens are for.</summary>
+    /// <summary>The Azure resource for which tokens are requested.</summary>
     public string Resource => Cloud switch
     {
         _ when Scope.Length > 0 => Scope.EndsWith(Whole, StringComparison.Ordinal) ? Scope[..^Whole.Length] : Scope,
@@ -55,8 +55,9 @@ public sealed record AzureAdOptions : IValidated
         _ => "https://monitor.azure.com/",
     };
 
-    /// <summary>How an application gets its tokens; null where there is none.</summary>
-    /// <param name="proxy">The way to the token server.</param>
+    /// <summary>Returns the OAuth 2.0 settings of the registered application; null without an <c>oauth</c>
+    /// block.</summary>
+    /// <param name="proxy">The proxy for token requests.</param>
     public OAuth2Options? ToOAuth2(ProxyOptions proxy) => Application is not { } application ? null : new()
     {
         ClientId = application.ClientId,

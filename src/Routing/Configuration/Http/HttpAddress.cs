@@ -2,17 +2,17 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Http;
 
-/// <summary>URLs of servers, taken as Go's parser takes them: the user ends at the last <c>@</c>, and a host may be a
+/// <summary>Parses server URLs as Go does: the user information ends at the last <c>@</c>, and a host may be a
 /// placeholder such as <c>&lt;IP_HOST&gt;</c> or <c>$$$</c>.</summary>
-/// <remarks>A host that can be no host's name is replaced by one below <c>.invalid</c>, which no name server knows (RFC
-/// 2606): what is sent there fails, and <see cref="PlaceholderOf"/> says why.</remarks>
+/// <remarks>An invalid host name is replaced by a name under <c>.invalid</c>, which never resolves (RFC 2606). Requests
+/// to it fail, and <see cref="PlaceholderOf"/> explains why.</remarks>
 public static class HttpAddress
 {
     private const string InvalidDomain = ".invalid";
     private const string NamelessHost = "host";
     private const int PortMax = 65535;
 
-    /// <param name="problem">What is wrong with it, "" otherwise; it never holds the URL.</param>
+    /// <param name="problem">The error, or "". It never contains the URL.</param>
     public static bool TryParse(string text, out Uri address, out string problem)
     {
         address = null!;
@@ -43,11 +43,11 @@ public static class HttpAddress
         return false;
     }
 
-    /// <param name="text">One that <see cref="TryParse"/> takes.</param>
+    /// <param name="text">A URL that <see cref="TryParse"/> accepts.</param>
     public static Uri Parse(string text) =>
         TryParse(text, out var address, out var problem) ? address : throw new FormatException(problem);
 
-    /// <returns>Why nothing can be sent there; null: its host has a name.</returns>
+    /// <returns>An error message if the URL's host is a placeholder; otherwise null.</returns>
     public static string? PlaceholderOf(Uri address) =>
         address.Host.EndsWith(InvalidDomain, StringComparison.OrdinalIgnoreCase)
             ? "the host of the url is a placeholder: replace it with the server's name or address" : null;
@@ -59,7 +59,7 @@ public static class HttpAddress
         return 0;
     }
 
-    /// <param name="authority">Without a user.</param>
+    /// <param name="authority">The URL's authority, without the user information.</param>
     private static (string Host, string Port) Split(ReadOnlySpan<char> authority)
     {
         var colon = authority.LastIndexOf(':');

@@ -48,20 +48,20 @@ public sealed record HttpClientOptions : IValidated
     public IReadOnlyDictionary<string, IReadOnlyList<string>> HttpHeaderFiles { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
-    /// <summary>Signatures for AWS: a block of those components that know it.</summary>
+    /// <summary>AWS request signing. Only some components have a block for it.</summary>
     public SigV4Options? SigV4 { get; init; }
 
-    /// <summary>Tokens of Azure, likewise.</summary>
+    /// <summary>Azure authentication. Only some components have a block for it.</summary>
     public AzureAdOptions? AzureAd { get; init; }
 
-    /// <summary>How connections are kept; null for the usual way.</summary>
+    /// <summary>Connection pool settings; null for the defaults.</summary>
     public ConnectionOptions? Connections { get; init; }
 
     /// <summary>The proxy that requests go through.</summary>
     [Inline]
     public ProxyOptions Proxy { get; init; } = new();
 
-    /// <summary>Whether a way to authenticate is given that every component knows.</summary>
+    /// <summary>Whether one of the authentication methods that all components support is configured.</summary>
     public bool IsAuthenticated => WaysToAuthenticate().Any();
 
     /// <summary>OpenTelemetry's clients send a configured <c>Host</c> header, while Promtail's ignore it.</summary>

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Http;
 
-/// <summary>The oldest protocol that is spoken.</summary>
+/// <summary>A TLS protocol version.</summary>
 public enum TlsVersion : byte
 {
     /// <summary>TLS 1.2 or newer.</summary>
@@ -62,13 +62,13 @@ public sealed record TlsOptions : IValidated
     [Argument("min_version")]
     public TlsVersion VersionMin { get; init; }
 
-    /// <summary>Newest TLS version, for the components that have an argument for it, as the next.</summary>
+    /// <summary>The maximum TLS version. Only some components have an argument for it.</summary>
     public TlsVersion VersionMax { get; init; }
 
-    /// <summary>Whether the authorities of the system count beside the given ones.</summary>
+    /// <summary>Whether the system's certificate authorities are trusted in addition to the configured ones.</summary>
     public bool TrustsSystemToo { get; init; }
 
-    /// <summary>Whether the client shows a certificate.</summary>
+    /// <summary>Whether a client certificate is configured.</summary>
     public bool HasCertificate => CertificatePem.Length > 0 || CertificateFile.Length > 0;
 
     /// <inheritdoc/>

@@ -18,7 +18,7 @@ internal sealed class AlloyJsonPath
         IEnumerable<Value> Apply(Value value);
     }
 
-    /// <exception cref="FunctionException">It is no such path.</exception>
+    /// <exception cref="FunctionException">The text is not a valid path.</exception>
     public static AlloyJsonPath Parse(string text)
     {
         var reader = new AlloyJsonPathReader(text);

@@ -6,20 +6,23 @@ using YamlDotNet.Core.Events;
 
 namespace Weir.Routing.Configuration.Library;
 
-/// <summary>Reads YAML into values, plain scalars by YAML 1.2's core schema.</summary>
-/// <remarks>The YAML of <c>encoding.from_yaml</c> and of data files, such as targets and tenants. It makes no tree of
-/// its own, has no limit on the number of values, and by default the last of two equal keys counts.</remarks>
+/// <summary>Parses YAML into values. Plain scalars follow the core schema of YAML 1.2.</summary>
+/// <remarks>It is used for <c>encoding.from_yaml</c> and for data files, such as targets and tenants. It builds no
+/// intermediate tree, and has no limit on the number of values. By default, the last of two equal keys wins.</remarks>
 internal static class AlloyYaml
 {
-    /// <exception cref="FunctionException">It is no YAML; the message tells the position, not the content.</exception>
-    /// <param name="asText">Numbers and truth values stay the text that was written, and merge keys are
+    /// <exception cref="FunctionException">The text is not valid YAML. The message gives the position, but not the
+    /// content.</exception>
+    /// <param name="asText">Whether numbers and booleans are kept as written, as strings, and merge keys are
     /// followed.</param>
     public static Value Parse(string text, bool asText = false) => Parse(text, asText, gaps: null);
 
     /// <summary>Reads scalars as text, so that <c>007</c> keeps its zeros. Rejects duplicate keys and further
     /// documents, which would otherwise be ignored.</summary>
-    /// <param name="gaps">The scalars that may lack their text, by reference.</param>
-    /// <exception cref="FunctionException">The message tells the position, not the content.</exception>
+    /// <param name="gaps">The scalars that may not have the intended value, keyed by reference, each with the reason
+    /// and line.</param>
+    /// <exception cref="FunctionException">The YAML is invalid. The message gives the position, but not the
+    /// content.</exception>
     public static Value ParseStrictly(string text, out Dictionary<Value, (YamlGap Gap, long Line)> gaps) =>
         Parse(text, asText: true, gaps = new(ReferenceEqualityComparer.Instance));
 
@@ -41,12 +44,12 @@ internal static class AlloyYaml
         }
         catch (InvalidOperationException)
         {
-            // The scanner's own way to refuse some texts.
+            // YamlDotNet's scanner rejects some texts with this exception.
             throw new FunctionException(0, YamlCharacters.Explain(text, "the text is not valid YAML"));
         }
         catch (YamlException wrong)
         {
-            // Behind the end there is no line and column to go to, and the scanner counts them differently.
+            // A position past the end would not help the user, and the scanner counts it differently.
             throw new FunctionException(0, YamlCharacters.Explain(text, wrong.Start.Index >= text.TrimEnd().Length
                 ? "the text is not valid YAML: unexpected end of input"
                 : $"the text is not valid YAML (line {wrong.Start.Line}, column {wrong.Start.Column})"));
@@ -96,7 +99,7 @@ internal static class AlloyYaml
         private Value AddGap(Value value, YamlGap gap, ParsingEvent node)
         {
             if (gaps is null || gap == YamlGap.None) return value;
-            if (value is NullValue) value = new NullValue(); // its own, to find its line
+            if (value is NullValue) value = new NullValue(); // a distinct instance, as a key
             gaps[value] = (gap, node.Start.Line);
             return value;
         }
@@ -126,7 +129,8 @@ internal static class AlloyYaml
             return new ObjectValue(fields);
         }
 
-        /// <summary>Of two fields with one name the last counts, and of two merged maps the first.</summary>
+        /// <summary>Returns the fields for a merge key. The maps are reversed, because the first merged map must win,
+        /// and the last duplicate field does.</summary>
         private static IEnumerable<KeyValuePair<string, Value>>? Merged(Value value) => value switch
         {
             ObjectValue map => map.Fields,

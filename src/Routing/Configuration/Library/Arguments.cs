@@ -5,7 +5,7 @@ namespace Weir.Routing.Configuration.Library;
 /// <summary>Reads the arguments of a function by the conversion rules of the language.</summary>
 internal static class Arguments
 {
-    /// <exception cref="FunctionException">There are fewer or more.</exception>
+    /// <exception cref="FunctionException">There are too few or too many arguments.</exception>
     public static void Count(IReadOnlyList<Value> arguments, int least, int most)
     {
         if (arguments.Count >= least && arguments.Count <= most) return;

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Library;
 
-/// <summary>The functions of <c>array</c>.</summary>
+/// <summary>The functions of the <c>array</c> namespace.</summary>
 internal static class ArrayFunctions
 {
     public static IReadOnlyList<FunctionValue> All { get; } =
@@ -40,7 +40,7 @@ internal static class ArrayFunctions
     private static bool AreEqual(ObjectValue left, ObjectValue right, string key) =>
         left.TryGet(key, out var a) && right.TryGet(key, out var b) && ValueEquality.AreEqual(a, b);
 
-    // One object a value of the key, {key = value, items = [...]}, in order of first appearance.
+    // Returns one object {key = value, items = [...]} for each value of the key, in order of first appearance.
     private static ArrayValue GroupBy(IReadOnlyList<Value> arguments)
     {
         var key = Arguments.Text(arguments, 1);

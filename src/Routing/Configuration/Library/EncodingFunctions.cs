@@ -9,7 +9,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Library;
 
-/// <summary>The functions of <c>encoding</c>.</summary>
+/// <summary>The functions of the <c>encoding</c> namespace.</summary>
 internal static class EncodingFunctions
 {
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = Parser.NestingMax };
@@ -31,8 +31,9 @@ internal static class EncodingFunctions
         OfText("encoding.url_decode", text => WebUtility.UrlDecode(text)),
     ];
 
-    /// <exception cref="FunctionException">It is no JSON; the message tells the position, not the content.</exception>
-    /// <param name="asText">Numbers that are values of fields stay the text that was written.</param>
+    /// <exception cref="FunctionException">The text is not valid JSON. The message gives the position, but not the
+    /// content.</exception>
+    /// <param name="asText">Whether numeric field values are kept as written, as strings.</param>
     public static Value ParseJson(string text, int argument, bool asText = false)
     {
         try
@@ -72,7 +73,7 @@ internal static class EncodingFunctions
         return new StringValue(Utf8.GetString(bytes.WrittenSpan));
     }
 
-    // Sorted, as Go's encoding/json writes maps.
+    // Fields are sorted by name, as Go's encoding/json does for maps.
     private static void Write(Utf8JsonWriter writer, Value value)
     {
         switch (value)

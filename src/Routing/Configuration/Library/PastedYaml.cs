@@ -39,7 +39,8 @@ internal static partial class PastedYaml
         }
     }
 
-    /// <summary>The first line apart from comments, or the last line. An indented fence is part of a string.</summary>
+    /// <summary>Matches a Markdown fence on the first line after any comments, or on the last line. An indented fence
+    /// is part of a string.</summary>
     [GeneratedRegex(@"^(?=```|~~~)(?:(?<=\A(?:[ \t\r]*\n|#.*\n)*)[`~]{3,}[^:\r\n]*(?=\r?$)|[`~]{3,}(?=\s*\z))",
         RegexOptions.Multiline)]
     private static partial Regex Fence();
@@ -47,8 +48,8 @@ internal static partial class PastedYaml
     [GeneratedRegex(Odd)]
     private static partial Regex OddSpace();
 
-    /// <summary>A line up to its value, a one-line map or list, and the spaces after a quote or before a comment.
-    /// </summary>
+    /// <summary>Matches the places where spaces are syntax: a line up to its value, a one-line map or list, and the
+    /// spaces after a quote or before a comment.</summary>
     [GeneratedRegex("""
         ^\p{Zs}*(?:-\p{Zs}+)* (?:["']?[\w./<-]+["']?\p{Zs}*:(?:\p{Zs}+|(?=\r?$)))? (?:[\[{|>].*)?
         | (?<=["'])\p{Zs}+ | (?<!\p{Zs})\p{Zs}+(?=\#\s)

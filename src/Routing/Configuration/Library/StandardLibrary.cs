@@ -8,11 +8,11 @@ namespace Weir.Routing.Configuration.Library;
 /// <summary>The functions and constants of the language, with the older names that Alloy still accepts.</summary>
 public static class StandardLibrary
 {
-    /// <summary>Whether a name leads to functions that can tell secrets of the host. Expressions of others than the
-    /// author of the configuration must not use them.</summary>
+    /// <summary>Whether a name gives access to functions that can reveal the host's secrets. Only the author of the
+    /// configuration may use these in expressions.</summary>
     public static bool TellsSecrets(string name) => name is "sys" or "env" or "convert" or "nonsensitive";
 
-    /// <summary>The scope of a host's configuration.</summary>
+    /// <summary>Creates the scope with the standard library for a host.</summary>
     public static IScope For(HostFacts host)
     {
         var names = new Dictionary<string, Value>(StringComparer.Ordinal);
@@ -36,7 +36,7 @@ public static class StandardLibrary
         return new LibraryScope(names);
     }
 
-    /// <summary>The function that takes the first of its arguments that is not empty.</summary>
+    /// <summary>The name of the function that returns its first non-empty argument.</summary>
     internal const string Coalescing = "coalesce";
 
     private static readonly (string Alias, string Space, string Name)[] Aliases =
@@ -49,7 +49,7 @@ public static class StandardLibrary
         ("trim_suffix", "string", "trim_suffix"), ("trim_space", "string", "trim_space"),
     ];
 
-    /// <summary>A function that checks how many arguments it gets.</summary>
+    /// <summary>Creates a function that checks its number of arguments.</summary>
     internal static FunctionValue Function(string name, int least, int most, Func<IReadOnlyList<Value>, Value> call) =>
         new(name, arguments =>
         {

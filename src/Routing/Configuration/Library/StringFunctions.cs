@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Library;
 
-/// <summary>The functions of <c>string</c>.</summary>
+/// <summary>The functions of the <c>string</c> namespace.</summary>
 internal static class StringFunctions
 {
     public static IReadOnlyList<FunctionValue> All { get; } =

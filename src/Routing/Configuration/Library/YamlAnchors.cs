@@ -11,14 +11,16 @@ internal enum AliasOutcome
 }
 
 /// <summary>The anchors of one YAML document. Limits the size and depth that aliases add: an alias costs a few bytes,
-/// but the code that uses the document visits everything behind it.</summary>
-/// <param name="depthMax">Most lists and maps inside each other, after expanding aliases.</param>
+/// but the code that uses the document visits everything that it refers to.</summary>
+/// <param name="depthMax">The maximum nesting of lists and maps, after expanding aliases.</param>
 internal sealed class YamlAnchors<T>(int depthMax)
 {
-    /// <summary>Most values that aliases may add: ten for each tenant of the largest <c>tenants_file</c>.</summary>
+    /// <summary>The maximum number of values that aliases may add: ten for each tenant of the largest
+    /// <c>tenants_file</c>.</summary>
     public const int ExpansionMax = 1_000_000;
 
-    /// <summary>Text counts as one more value for this many characters, so aliases add at most 64 million.</summary>
+    /// <summary>This many characters of text count as one value, so aliases add at most 64 million
+    /// characters.</summary>
     private const int CharactersPerValue = 64;
 
     private readonly Dictionary<AnchorName, (T Value, long Size, int Height)> _anchors = [];

@@ -17,7 +17,8 @@ internal static partial class YamlCharacters
 {
     private const string Invisible = @"[\p{Cc}\p{Cf}\p{Z}-[ \t\r\n]]";
 
-    /// <summary>Lines near a syntax error that are tested as its cause. Each test parses the text again.</summary>
+    /// <summary>The maximum number of lines near a syntax error that are tested as its cause. Each test parses the text
+    /// again.</summary>
     private const int RepairsMax = 8;
 
     /// <summary>Finds the cause of a syntax error, or else the first such character in a key or value.</summary>
@@ -34,7 +35,7 @@ internal static partial class YamlCharacters
             : inScalar < 0 ? null : Create(text, inScalar, breaksSyntax: false);
     }
 
-    /// <returns>The line and the fix for such a character, or for bytes that were not UTF-8; null if the text has
+    /// <returns>The line and the fix for a stray character, or for bytes that were not UTF-8; null if the text has
     /// neither.</returns>
     public static string? Describe(string text)
     {
@@ -45,8 +46,9 @@ internal static partial class YamlCharacters
             ? $"line {GetLine(text, garbled.Index)} {SourceFile.NoUtf8}; {SourceFile.SaveAsUtf8}" : null;
     }
 
-    /// <summary>Adds the result of <see cref="Describe"/> to a problem of the text, unless it has it already.</summary>
-    /// <param name="problem">"" stays as it is.</param>
+    /// <summary>Appends the result of <see cref="Describe"/> to an error message, unless the message already contains
+    /// it.</summary>
+    /// <param name="problem">The error message. An empty one stays empty.</param>
     public static string Explain(string text, string problem) =>
         problem.Length > 0 && Describe(text) is { } cause && !problem.Contains(cause, StringComparison.Ordinal)
             ? $"{problem}; {cause}" : problem;
@@ -108,7 +110,7 @@ internal static partial class YamlCharacters
             var match = TabOrInvisible().Match(text, from);
             if (!match.Success || match.Index >= last) break;
             if (IsRepairedBy(text, match.Index, end)) return match.Index;
-            // No repair can know how many spaces the author meant.
+            // A repair of indentation can fail, because it cannot know how many spaces the author meant.
             if (indenting < 0 && IsIndentation(text, match.Index)) indenting = match.Index;
             from = GetLineEnd(text, match.Index);
         }
@@ -164,7 +166,8 @@ internal static partial class YamlCharacters
     [GeneratedRegex($@"\t|{Invisible}")]
     private static partial Regex TabOrInvisible();
 
-    /// <summary>As indentation, after the dash of an item or the colon of a key, or before a comment.</summary>
+    /// <summary>Matches an invisible character as indentation, after the dash of an item or the colon of a key, or
+    /// before a comment.</summary>
     [GeneratedRegex($@"(?<=(\A|\n *)(-|[A-Za-z0-9_.-]+:)?){Invisible}|{Invisible}(?=#)")]
     private static partial Regex InsteadOfSpace();
 

@@ -6,7 +6,7 @@ namespace Weir.Routing.Configuration.Library;
 /// <summary>The output of the YAML parser, for code that needs spans and no values.</summary>
 internal static class YamlEvents
 {
-    /// <summary>The stream, the document and the outermost node.</summary>
+    /// <summary>The nesting levels of the stream, the document and the outermost node.</summary>
     private const int OuterLevels = 3;
 
     /// <returns>Null if the text is not valid YAML, or is nested too deeply.</returns>

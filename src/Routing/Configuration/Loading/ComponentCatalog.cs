@@ -10,7 +10,7 @@ public sealed class ComponentCatalog : IComponentCatalog
 {
     private readonly Dictionary<string, BlockDescription> _blocks = new(StringComparer.Ordinal);
 
-    /// <param name="descriptions">The blocks; of two with the same name the program has a bug.</param>
+    /// <param name="descriptions">The blocks. Their names must be unique.</param>
     public ComponentCatalog(IEnumerable<BlockDescription> descriptions)
     {
         foreach (var description in descriptions) _blocks.Add(description.Name, description);

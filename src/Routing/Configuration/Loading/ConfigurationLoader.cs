@@ -7,37 +7,34 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>
-/// Reads a configuration and checks all that can be known before it runs: names, labels, arguments, types of
-/// references, cycles. All mistakes of all files are reported at once.
-/// </summary>
-/// <remarks>
-/// Modules dissolve here: what runs is components alone, each with the names of its own module. Which components there
-/// are may depend on what runs (files that are imported, lists that <c>foreach</c> goes through); then the
-/// configuration is loaded again with the new exports.
-/// </remarks>
+/// <summary>Reads a configuration, and checks everything that can be known before it runs: names, labels, arguments,
+/// the types of references, and cycles. The errors of all files are reported together.</summary>
+/// <remarks>Modules are flattened here into components, each of which resolves names in its own module. The set of
+/// components may depend on running components, as with imported files and the collections of <c>foreach</c>. The
+/// configuration is then loaded again with the new exports.</remarks>
 /// <param name="catalog">The blocks that this program supports.</param>
-/// <param name="library">What names mean besides components: <see cref="StandardLibrary.For"/>.</param>
-/// <param name="least">Less settled components are refused.</param>
-/// <param name="skipsUnsupported">What Alloy has and this program has not is left out instead of refused.</param>
+/// <param name="library">Resolves the names that are not components. See <see cref="StandardLibrary.For"/>.</param>
+/// <param name="least">The minimum stability level. Less stable components are rejected.</param>
+/// <param name="skipsUnsupported">Whether Alloy blocks that Weir does not support are skipped instead of
+/// rejected.</param>
 public sealed class ConfigurationLoader(
     IComponentCatalog catalog, IScope library, Stability least = Stability.GenerallyAvailable,
     bool skipsUnsupported = false)
 {
     /// <summary>Loads files that together are one configuration.</summary>
-    /// <param name="files">In the order in which errors are to be listed.</param>
-    /// <param name="diagnostics">Gets the mistakes; what is in it already does not matter.</param>
-    /// <returns>Null when there is a mistake.</returns>
+    /// <param name="files">The files, in the order in which their errors are listed.</param>
+    /// <param name="diagnostics">Receives the errors. Its existing content does not affect the result.</param>
+    /// <returns>Null if there is an error.</returns>
     public LoadedConfiguration? Load(IEnumerable<SourceFile> files, DiagnosticBag diagnostics) =>
         Load([.. files.Select(Parser.Parse)], diagnostics, static _ => null, out _);
 
     /// <summary>Loads parsed files that together are one configuration.</summary>
-    /// <param name="trees">In the order in which errors are to be listed.</param>
-    /// <param name="diagnostics">Gets the mistakes, those of the parser too.</param>
-    /// <param name="exportsOf">The exports of components that run already; null for others.</param>
-    /// <param name="understood">All blocks of known names, those with mistakes too, and those of templates without
+    /// <param name="trees">The parsed files, in the order in which their errors are listed.</param>
+    /// <param name="diagnostics">Receives the errors, including those of the parser.</param>
+    /// <param name="exportsOf">Returns the exports of a component that is already running, and null for others.</param>
+    /// <param name="understood">All blocks with known names, including those with errors and those in templates without
     /// items.</param>
-    /// <returns>Null when there is a mistake.</returns>
+    /// <returns>Null if there is an error.</returns>
     public LoadedConfiguration? Load(
         IReadOnlyList<SyntaxTree> trees, DiagnosticBag diagnostics, Func<string, object?> exportsOf,
         out IReadOnlyList<ConfiguredBlock> understood)
@@ -58,7 +55,7 @@ public sealed class ConfigurationLoader(
         walk.Walk(new Module(load, new ModuleDefinition(ModuleKind.Configuration, bodies, load), ""));
         understood = [.. walk.Blocks, .. walk.Templates];
         var components = DependencyOrder.Sort([.. walk.Blocks.Where(block => block.Description.IsComponent)], found);
-        // What stands in a declaration is found wrong as often as it is used.
+        // An error in a declaration is found once for each use, so remove the duplicates.
         var different = found.Items.Select(item => load.Syntax.Contains(item) ? item : load.Use.Settle(item))
             .Distinct().ToList();
         foreach (var source in trees.Select(tree => tree.Source).Concat(load.Imported))
@@ -75,7 +72,7 @@ public sealed class ConfigurationLoader(
         };
     }
 
-    // In evaluation order: what is referred to has been asked for before.
+    // Call it in dependency order, so that the blocks that this one refers to are already classified.
     private static bool IsAwaiting(ConfiguredBlock block, HashSet<string> awaiting) =>
         (block.IsAwaiting || block.References.Any(awaiting.Contains)) && awaiting.Add(block.Id);
 }

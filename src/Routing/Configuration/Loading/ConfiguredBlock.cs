@@ -5,8 +5,8 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>A component, or a block that configures the node, as a file has it; evaluated as often as its references
-/// change.</summary>
+/// <summary>A component or settings block of the configuration. It is evaluated again whenever the exports that it
+/// refers to change.</summary>
 public sealed class ConfiguredBlock
 {
     private readonly Module _module;
@@ -19,45 +19,44 @@ public sealed class ConfiguredBlock
         Id = module.IdOf(IdOf(syntax));
     }
 
-    /// <summary>What is known about blocks of its name.</summary>
+    /// <summary>The catalogue's description of this kind of block.</summary>
     public BlockDescription Description { get; }
 
-    /// <summary><c>loki.write</c></summary>
+    /// <summary>The block's name, such as <c>loki.write</c>.</summary>
     public string Name => Syntax.Name;
 
-    /// <summary>Empty when it has none.</summary>
+    /// <summary>The block's label; empty if it has none.</summary>
     public string Label => Syntax.Label?.Text ?? "";
 
-    /// <summary><c>loki.write.default</c>; the name alone when there is no label. Within a custom component, its id
-    /// goes before: <c>pipeline.web/loki.write.default</c>.</summary>
+    /// <summary>The name and label, such as <c>loki.write.default</c>, or only the name without a label. Inside a
+    /// custom component, that component's id is the prefix: <c>pipeline.web/loki.write.default</c>.</summary>
     public string Id { get; }
 
-    /// <summary>Name and label in the file.</summary>
+    /// <summary>The location of the block's name and label.</summary>
     public SourcePlace Place => Syntax.HeaderPlace;
 
-    /// <summary>Its text.</summary>
     public BlockSyntax Syntax { get; }
 
-    /// <summary>The exports that its expressions come to, through the arguments and exports of modules; each
-    /// once.</summary>
+    /// <summary>The distinct exports that the block's expressions read, directly or through the arguments and exports
+    /// of modules.</summary>
     public IReadOnlyList<ExportReference> Reads { get; }
 
-    /// <summary>The ids of the components that it reads exports of, each once.</summary>
+    /// <summary>The distinct ids of the components whose exports the block reads.</summary>
     public IReadOnlyList<string> References => [.. Reads.Select(reference => reference.Component).Distinct()];
 
-    /// <summary>It refers to a module that is not known yet.</summary>
+    /// <summary>Whether the block refers to a module that is not known yet.</summary>
     internal bool IsAwaiting { get; }
 
-    /// <summary>Computes its arguments.</summary>
-    /// <param name="exportsOf">The exports of the components that it refers to.</param>
-    /// <param name="diagnostics">Gets the mistakes.</param>
-    /// <returns>The option record; null when there is a mistake.</returns>
+    /// <summary>Evaluates the block's arguments.</summary>
+    /// <param name="exportsOf">Returns the exports of a component that the block refers to.</param>
+    /// <param name="diagnostics">Receives the errors.</param>
+    /// <returns>The option record; null if there is an error.</returns>
     public object? Evaluate(Func<string, object?> exportsOf, DiagnosticBag diagnostics) =>
         Evaluate(exportsOf, isStrict: true, diagnostics);
 
-    /// <summary>Computes its arguments as far as they are known without the exports of others: the defaults stand for
-    /// the rest.</summary>
-    /// <returns>The option record; null when there is a mistake.</returns>
+    /// <summary>Evaluates the arguments that do not depend on other components' exports, and uses the defaults for the
+    /// rest.</summary>
+    /// <returns>The option record; null if there is an error.</returns>
     public object? Preview() => Evaluate(static _ => null, isStrict: false, new DiagnosticBag());
 
     private object? Evaluate(Func<string, object?> exportsOf, bool isStrict, DiagnosticBag diagnostics)
@@ -77,16 +76,17 @@ public sealed class ConfiguredBlock
 /// <summary>A configuration that passed every check that does not need it to run.</summary>
 /// <param name="Settings">The blocks that configure the node itself (<c>logging</c>, <c>http</c>), in file
 /// order.</param>
-/// <param name="Components">Every component behind all those that it refers to, those of modules too; otherwise in file
-/// order. What needs a module that is not known yet is left out.</param>
-/// <param name="ShapedBy">The components whose exports decide which components there are: modules that are read, what
-/// collections come from.</param>
-/// <param name="Awaited">What could not be known from the exports there were; with its place, one an element.</param>
+/// <param name="Components">All components, including those of modules, in dependency order and otherwise in file
+/// order. Components that need a module that is not known yet are left out.</param>
+/// <param name="ShapedBy">The ids of the components whose exports determine the set of components, such as imports and
+/// the sources of <c>foreach</c> collections.</param>
+/// <param name="Awaited">One message, with its location, for each module or collection that the available exports could
+/// not determine.</param>
 public sealed record LoadedConfiguration(
     IReadOnlyList<ConfiguredBlock> Settings, IReadOnlyList<ConfiguredBlock> Components,
     IReadOnlyCollection<string> ShapedBy, IReadOnlyList<string> Awaited)
 {
-    /// <summary>What was left out because it is not supported, or cannot do without what is not.</summary>
+    /// <summary>The blocks that were skipped because they are unsupported, or depend on an unsupported block.</summary>
     public IReadOnlyList<DisabledBlock> Disabled { get; init; } = [];
 }
 

@@ -3,13 +3,12 @@ using Weir.Routing.Configuration.Evaluation;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>Brings components into an order in which each stands behind those that it refers to.</summary>
+/// <summary>Sorts components topologically, so that each comes after the components that it refers to.</summary>
 internal static class DependencyOrder
 {
-    /// <param name="blocks">In file order.</param>
-    /// <param name="diagnostics">Gets the cycles.</param>
-    /// <returns>The blocks that are part of no cycle and refer to none; file order decides where references do
-    /// not.</returns>
+    /// <param name="blocks">The components in file order.</param>
+    /// <param name="diagnostics">Receives an error for each cycle.</param>
+    /// <returns>The blocks that neither are in a cycle nor depend on one. Ties are resolved by file order.</returns>
     public static IReadOnlyList<ConfiguredBlock> Sort(IReadOnlyList<ConfiguredBlock> blocks, DiagnosticBag diagnostics)
     {
         var indexes = new Dictionary<string, int>(StringComparer.Ordinal);

@@ -7,36 +7,33 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>An export of a component that an expression comes to, perhaps through modules.</summary>
+/// <summary>An export of a component that an expression reads, possibly through modules.</summary>
 /// <param name="Component">The component's id.</param>
-/// <param name="Export">Null for all of them.</param>
+/// <param name="Export">The export's name; null for all exports.</param>
 public sealed record ExportReference(string Component, string? Export);
 
-/// <summary>
-/// One evaluation, through as many modules as it takes: an argument of a module is the expression that its maker gives
-/// for it, an export the expression that the module has for it, both evaluated where they stand. What is left are the
-/// exports of components that run.
-/// </summary>
-/// <param name="exportsOf">The exports of a component; null when it has none yet.</param>
-/// <param name="isStrict">Exports that are not there are a mistake; else they are unknown values.</param>
-/// <param name="diagnostics">Gets the mistakes.</param>
+/// <summary>One evaluation, which may cross several modules. A module's argument is evaluated in its caller, and its
+/// export inside the module, until only the exports of running components remain.</summary>
+/// <param name="exportsOf">Returns the exports of a component; null if it has none yet.</param>
+/// <param name="isStrict">If true, missing exports are an error. Otherwise they are unknown values.</param>
+/// <param name="diagnostics">Receives the errors.</param>
 internal sealed class Evaluation(Func<string, object?> exportsOf, bool isStrict, DiagnosticBag diagnostics)
 {
-    // Each costs some stack; a chain of modules that feed each other is a tenth of it at most.
+    // Limits the stack depth. A real chain of modules that feed each other is at most a tenth of this.
     private const int ModulesDeep = 200;
 
-    // Null while it is evaluated: who meets it again then has found a cycle.
+    // A value is null while it is being evaluated, so finding null means a cycle.
     private readonly Dictionary<(Module, ExpressionSyntax), Value?> _values = [];
     private readonly List<ExportReference> _read = [];
     private int _depth;
 
-    /// <summary>The exports that it has read, each once, in order.</summary>
+    /// <summary>The distinct exports that the evaluation has read, in order.</summary>
     public IReadOnlyList<ExportReference> Read => _read;
 
-    /// <summary>It has met something of a module that is not known yet.</summary>
+    /// <summary>Whether the evaluation has referred to a module that is not known yet.</summary>
     public bool MetUnknownModule { get; private set; }
 
-    /// <returns>An unknown value when something is wrong; it has been reported.</returns>
+    /// <returns>The value, or an unknown value after an error, which has been reported.</returns>
     public Value Evaluate(Module module, ExpressionSyntax expression)
     {
         var key = (module, expression);
@@ -54,7 +51,7 @@ internal sealed class Evaluation(Func<string, object?> exportsOf, bool isStrict,
     /// <summary>The value of an argument that the module declares.</summary>
     public Value Argument(Module module, string name)
     {
-        if (module.Call is not { } call) return UnknownValue.Untyped; // the declaration is checked by itself
+        if (module.Call is not { } call) return UnknownValue.Untyped; // a declaration checked on its own
         if (Find(call.Body, name) is { } given) return Evaluate(module.Parent!, given);
         return Find(module.Definition.Arguments[name].Body, "default") is { } standard
             ? Evaluate(module, standard) : NullValue.Instance;
@@ -63,18 +60,18 @@ internal sealed class Evaluation(Func<string, object?> exportsOf, bool isStrict,
     /// <summary>The value of an export that the module has.</summary>
     public Value Export(Module module, string name) =>
         Find(module.Definition.Exports[name].Body, "value") is { } value
-            ? Evaluate(module, value) : UnknownValue.Untyped; // that it is missing has been reported
+            ? Evaluate(module, value) : UnknownValue.Untyped; // the missing value has been reported
 
-    /// <summary>Something of a custom component whose module is not known yet.</summary>
+    /// <summary>Returns an unknown value for an export of a custom component whose module is not known yet.</summary>
     public Value UnknownModule()
     {
         MetUnknownModule = true;
         return UnknownValue.Untyped;
     }
 
-    /// <summary>What the id of a component means.</summary>
-    /// <param name="export">The export that is asked for; null for all.</param>
-    /// <returns>Null when it should be known by now and is not.</returns>
+    /// <summary>Returns the exports of a component as a value, and records the reference.</summary>
+    /// <param name="export">The export that is read; null for all exports.</param>
+    /// <returns>Null if the evaluation is strict and the component has no exports yet.</returns>
     public Value? ExportsOf(string id, string? export, BlockDescription description)
     {
         var reference = new ExportReference(id, export);

@@ -8,15 +8,16 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>What all modules of one load share.</summary>
-/// <param name="exportsOf">The exports of a component that runs; null when it does not.</param>
-/// <param name="found">Gets the mistakes.</param>
-/// <param name="skipsUnsupported">What Alloy has and the catalog has not is taken out of imported modules.</param>
+/// <summary>The state that all modules share while one configuration is loaded.</summary>
+/// <param name="exportsOf">Returns the exports of a running component, and null for others.</param>
+/// <param name="found">Receives the errors.</param>
+/// <param name="skipsUnsupported">Whether Alloy blocks that the catalog lacks are removed from imported
+/// modules.</param>
 internal sealed class LoadContext(
     IComponentCatalog catalog, IScope library, Stability least, Func<string, object?> exportsOf, DiagnosticBag found,
     bool skipsUnsupported = false)
 {
-    // A module that makes two of the next one, and so on, is a bomb of a few lines.
+    // Limits exponential growth: a few lines suffice for modules that each instantiate the next one twice.
     private const int ModulesMax = 10_000;
 
     public const string UnsupportedCode = "unsupported";
@@ -40,18 +41,19 @@ internal sealed class LoadContext(
     /// <summary>The files of imported modules.</summary>
     public List<SourceFile> Imported { get; } = [];
 
-    /// <summary>The components whose exports decide which components there are.</summary>
+    /// <summary>The components whose exports determine the set of components.</summary>
     public HashSet<string> ShapedBy { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What cannot be known before something that shapes the configuration runs.</summary>
+    /// <summary>Messages about the modules and collections that are unknown until some component runs.</summary>
     public List<string> Awaited { get; } = [];
 
-    /// <summary>What was taken out of imported modules.</summary>
+    /// <summary>The unsupported blocks that were removed from imported modules.</summary>
     public List<DisabledBlock> Disabled { get; } = [];
 
-    /// <param name="place">What makes it.</param>
-    /// <param name="isCheck">It never runs: those that are made to find mistakes leave room for those that run.</param>
-    /// <returns>False when there are too many; it has been reported.</returns>
+    /// <param name="place">The location of the block that instantiates the module.</param>
+    /// <param name="isCheck">Whether the module is only instantiated to find errors. These are counted separately, so
+    /// they leave room for those that run.</param>
+    /// <returns>False if there are too many modules. The error has been reported.</returns>
     public bool TryCountModule(SourcePlace place, bool isCheck)
     {
         var count = isCheck ? ++_checks : ++_modules;
@@ -63,7 +65,8 @@ internal sealed class LoadContext(
 
     public bool IsKnownName(string name) => catalog.TryFind(name, out _);
 
-    /// <summary>What a block, running as a component, has read for the configuration; null before.</summary>
+    /// <summary>Returns the exports of a running block, such as an import, and records that the configuration depends
+    /// on them. Null before the block has run.</summary>
     public T? ReadBy<T>(string id)
         where T : class
     {
@@ -71,7 +74,8 @@ internal sealed class LoadContext(
         return exportsOf(id) as T;
     }
 
-    /// <summary>Evaluates what decides which components there are, as far as it is known by now.</summary>
+    /// <summary>Evaluates an expression that determines the set of components. Returns an unknown value if it cannot be
+    /// evaluated yet.</summary>
     public Value Shape(Module module, ExpressionSyntax expression)
     {
         var problems = new DiagnosticBag();
@@ -82,8 +86,8 @@ internal sealed class LoadContext(
         return Evaluator.IsUnknown(value) ? UnknownValue.Untyped : value;
     }
 
-    /// <summary>Binds a block that decides which components there are.</summary>
-    /// <returns>Null when it has a mistake; it has been reported.</returns>
+    /// <summary>Binds a block that determines the set of components.</summary>
+    /// <returns>Null if the block has an error, which has been reported.</returns>
     public T? BindShape<T>(Module module, BlockSyntax block)
         where T : class
     {
@@ -96,13 +100,14 @@ internal sealed class LoadContext(
         return options;
     }
 
-    /// <summary>The same, with mistakes and what depends on what kept apart.</summary>
+    /// <summary>A context with the same settings, whose errors and dependencies are kept separate from this
+    /// one's.</summary>
     public LoadContext Scratch => _isScratch ? this
         : _scratch ??= new LoadContext(catalog, library, least, exportsOf, new DiagnosticBag()) { _isScratch = true };
 
-    /// <param name="files">A module.</param>
-    /// <param name="path">What the ids of its components begin with.</param>
-    /// <param name="isCheck">It never runs.</param>
+    /// <param name="files">The files of one module.</param>
+    /// <param name="path">The prefix of the ids of the module's components.</param>
+    /// <param name="isCheck">Whether the module is only checked, and never runs.</param>
     public ModuleDefinition Parse(
         IReadOnlyList<SourceFile> files, string path, bool isCheck, ModuleKind kind = ModuleKind.Import)
     {
@@ -117,7 +122,7 @@ internal sealed class LoadContext(
         return new ModuleDefinition(kind, bodies, this);
     }
 
-    /// <summary>The bodies of files, mended.</summary>
+    /// <summary>Parses files, and returns their bodies after syntax recovery.</summary>
     public IReadOnlyList<BodySyntax> Read(IReadOnlyList<SourceFile> files)
     {
         SyntaxTree[] trees = [.. files.Select(Parser.Parse)];
@@ -138,7 +143,7 @@ internal sealed class LoadContext(
         found.Error(block.NamePlace, $"\"{block.Name}\" is {level}", $"allow it with --stability.level={level}");
     }
 
-    /// <summary>Says what is wrong with a block that is neither known nor declared.</summary>
+    /// <summary>Reports an error for a block that is neither supported nor declared.</summary>
     /// <param name="module">The module that has the block.</param>
     public void Unsupported(BlockSyntax block, ModuleDefinition module)
     {
@@ -153,7 +158,7 @@ internal sealed class LoadContext(
                 Code = UnsupportedCode,
                 Example = AlloySubstitutes.ScrapeBlockOf(name, block.Label?.Text, FindSampleReceivers(block, module)),
             });
-        else if (AlloyNames.IsComponent(name)) // by its beginning alone: it may be of another version of Alloy
+        else if (AlloyNames.IsComponent(name)) // only by its prefix: it may be from another Alloy version
             found.Error(block.NamePlace, $"unrecognized component \"{name}\"",
                 AlloySubstitutes.NewNameOf(name) ?? SimilarInFamily(name) ?? $"check the spelling; or {Skipping}",
                 UnsupportedCode);
@@ -187,7 +192,8 @@ internal sealed class LoadContext(
             .Select(reference => string.Join('.', reference.Path)),
     ];
 
-    /// <summary>Compares the last parts: by their long beginning, all exporters would be similar.</summary>
+    /// <summary>Suggests a similar component. Only the last parts are compared, because the common prefix would make
+    /// all exporters similar.</summary>
     private static string? SimilarInFamily(string name)
     {
         var family = name[..(name.LastIndexOf('.') + 1)];

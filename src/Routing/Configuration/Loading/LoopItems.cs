@@ -9,13 +9,14 @@ namespace Weir.Routing.Configuration.Loading;
 /// go.</summary>
 internal static class LoopItems
 {
-    // Longer texts are told apart by their hash: they would make the ids of components unreadable.
+    // Longer texts are replaced by their hash, because they would make the ids of components unreadable.
     private const int TextMax = 64;
 
     // 64 bits; should two items share a hash, they are numbered as equal ones are.
     private const int HashBytes = 8;
 
-    /// <summary>The items with what tells them apart: <c>foreach_web_1</c>; equal ones are numbered.</summary>
+    /// <summary>Returns each item with its id, such as <c>foreach_web_1</c>. The number distinguishes equal
+    /// items.</summary>
     public static IEnumerable<(string Id, Value Item)> Of(ForeachOptions options)
     {
         var seen = new Dictionary<string, int>(StringComparer.Ordinal);
@@ -42,7 +43,7 @@ internal static class LoopItems
     private static string Hash(string text) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, HashBytes));
 
-    // Equal values are written equally; a secret leaves no trace in a name.
+    // Writes a canonical form, which is the same for equal values and contains nothing of a secret.
     private static StringBuilder Written(Value value, StringBuilder text)
     {
         switch (value)

@@ -5,17 +5,15 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>The item of a <c>foreach</c> under its name.</summary>
+/// <summary>The loop variable of a <c>foreach</c>, with the current item.</summary>
 internal sealed record LoopVariable(string Name, Value Value);
 
-/// <summary>
-/// A definition at work: the configuration itself, a custom component, a namespace, an item of a <c>foreach</c>.
-/// Custom components and namespaces in it are made when they are first asked for.
-/// </summary>
-/// <param name="path">What the ids of its components begin with; empty for the configuration itself.</param>
+/// <summary>An instance of a module definition: the configuration itself, a custom component, an imported namespace, or
+/// an item of a <c>foreach</c>. Its custom components and namespaces are instantiated on first use.</summary>
+/// <param name="path">The prefix of the ids of the module's components; empty for the configuration itself.</param>
 internal sealed class Module(LoadContext load, ModuleDefinition definition, string path)
 {
-    // A module that imports itself would never end.
+    // Limits nesting, because a module that imports itself would recurse forever.
     public const int DepthMax = 32;
 
     private readonly Dictionary<string, Module?> _custom = new(StringComparer.Ordinal);
@@ -25,45 +23,46 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
 
     public ModuleDefinition Definition => definition;
 
-    /// <summary>Around it in the text: what it declares and imports is known here too; null for what comes from
-    /// another file.</summary>
+    /// <summary>The lexically enclosing module, whose declarations and imports are visible here. Null at the top level
+    /// of a file.</summary>
     public Module? Outer { get; init; }
 
-    /// <summary>Where it is made; null for the configuration itself.</summary>
+    /// <summary>The module that instantiated this one; null for the configuration itself.</summary>
     public Module? Parent { get; init; }
 
-    /// <summary>The block that makes it, with its arguments; null unless it is a custom component.</summary>
+    /// <summary>The block that instantiates the module, with its arguments; null unless it is a custom
+    /// component.</summary>
     public BlockSyntax? Call { get; init; }
 
     /// <summary>Null unless it is an item of a <c>foreach</c>.</summary>
     public LoopVariable? Variable { get; init; }
 
-    /// <summary>It is made to find mistakes: its components never run.</summary>
+    /// <summary>Whether the module is only instantiated to find errors. Its components never run.</summary>
     public bool IsCheck { get; init; }
 
     private int Depth { get; init; }
 
-    /// <summary>The id of one of its blocks in the whole configuration.</summary>
+    /// <summary>Returns the configuration-wide id of a block of this module.</summary>
     public string IdOf(string id) => path.Length == 0 ? id : $"{path}/{id}";
 
-    /// <summary>The custom component of an id within the module.</summary>
-    /// <returns>Null when its module is not known yet or has a mistake.</returns>
+    /// <summary>Returns the module of the custom component with this local id.</summary>
+    /// <returns>Null if its module is not known yet or has an error.</returns>
     public Module? Custom(string id)
     {
         if (_custom.TryGetValue(id, out var known)) return known;
         return _custom[id] = Make(id, definition.Calls[id]);
     }
 
-    /// <summary>A part of the same text that sees what this module sees: a template, or a declaration to be
-    /// checked.</summary>
+    /// <summary>Creates a nested module that sees this module's declarations: a template, or a declaration that is
+    /// being checked.</summary>
     public Module Inner(ModuleDefinition inner, string id, LoopVariable? variable, bool isCheck) =>
         new(load, inner, IdOf(id))
         {
             Outer = this, Parent = this, Variable = variable, IsCheck = IsCheck || isCheck, Depth = Depth + 1,
         };
 
-    /// <summary>The module behind a namespace.</summary>
-    /// <returns>Null when it is not known yet or has a mistake.</returns>
+    /// <summary>Returns the module that is imported under a namespace.</summary>
+    /// <returns>Null if the module is not known yet or has an error.</returns>
     public Module? Namespace(string name)
     {
         if (_namespaces.TryGetValue(name, out var known)) return known;
@@ -77,7 +76,7 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
             };
     }
 
-    /// <summary>Whether a name is that of a namespace or a declaration here.</summary>
+    /// <summary>Whether a block name begins with an import or declaration that is visible in this module.</summary>
     public bool Declares(string name)
     {
         var first = name.Split('.')[0];
@@ -86,8 +85,8 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
         return false;
     }
 
-    /// <summary>Takes over mistakes, those in a custom component with its name: the same text may work
-    /// elsewhere.</summary>
+    /// <summary>Copies errors to <paramref name="found"/>. Those in a custom component get its instance name, because
+    /// the same text may work in another instance.</summary>
     public void Report(DiagnosticBag problems, DiagnosticBag found)
     {
         foreach (var problem in problems.Items)
@@ -97,7 +96,7 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
         }
     }
 
-    /// <summary>What makes it, as it stands behind a message; empty for what no block makes.</summary>
+    /// <summary>Returns the message suffix that names this instance; empty outside a custom component.</summary>
     public string Maker() => MadeBy() is { } block ? $" (in {path}, instantiated at {block.HeaderPlace})" : "";
 
     private BlockSyntax? MadeBy()
@@ -152,13 +151,13 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
         return true;
     }
 
-    /// <summary>The files that an <c>import</c> block of it names.</summary>
+    /// <summary>Returns the files that an <c>import</c> block of this module loads.</summary>
     /// <returns>Null when they are not known yet.</returns>
     public IReadOnlyList<SourceFile>? FilesOf(BlockSyntax block)
     {
         if (block.Name != ModuleBlocks.ImportString)
         {
-            if (!load.Catalog.TryFind(block.Name, out _)) return null; // reported
+            if (!load.Catalog.TryFind(block.Name, out _)) return null; // already reported
             if (load.ReadBy<ModuleExports>(IdOf(ConfiguredBlock.IdOf(block))) is { } module) return module.Files;
         }
         else if (Evaluation.Find(block.Body, "content") is { } content)

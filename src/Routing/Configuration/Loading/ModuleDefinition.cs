@@ -9,10 +9,8 @@ namespace Weir.Routing.Configuration.Loading;
 /// <param name="Arguments">The block without its template.</param>
 internal sealed record Loop(BlockSyntax Arguments, ModuleDefinition Template);
 
-/// <summary>
-/// Bodies of statements, sorted by what the statements are, with their names and labels checked. All modules that are
-/// made of the same text share it.
-/// </summary>
+/// <summary>The statements of a module, grouped by kind, with their names and labels checked. All instances of the
+/// module share one definition.</summary>
 internal sealed class ModuleDefinition
 {
     private readonly LoadContext _load;
@@ -32,23 +30,24 @@ internal sealed class ModuleDefinition
 
     public ModuleKind Kind { get; }
 
-    /// <summary>What <c>module_path</c> means in it.</summary>
+    /// <summary>The value of <c>module_path</c> in the module.</summary>
     public string Folder { get; }
 
     /// <summary>The components and, in the configuration itself, the blocks that configure the node; in file
     /// order.</summary>
     public List<(BlockDescription Description, BlockSyntax Syntax)> Blocks { get; } = [];
 
-    /// <summary>By id within the module; those with mistakes too, so that references to them are none.</summary>
+    /// <summary>The components by their id within the module. Those with errors are included, so that references to
+    /// them cause no further errors.</summary>
     public Dictionary<string, BlockDescription> Components { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Blocks whose name the catalog does not have, by id within the module: custom components,
-    /// mostly.</summary>
+    /// <summary>The blocks whose name is not in the catalog, by their id within the module. Most are custom
+    /// components.</summary>
     public Dictionary<string, BlockSyntax> Calls { get; } = new(StringComparer.Ordinal);
 
     public Dictionary<string, ModuleDefinition> Declarations { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>By namespace.</summary>
+    /// <summary>The <c>import</c> blocks, by namespace.</summary>
     public Dictionary<string, BlockSyntax> Imports { get; } = new(StringComparer.Ordinal);
 
     public Dictionary<string, BlockSyntax> Arguments { get; } = new(StringComparer.Ordinal);
@@ -61,7 +60,7 @@ internal sealed class ModuleDefinition
 
     private void Add(AttributeSyntax attribute)
     {
-        // With a syntax error, it may have been meant as a block.
+        // An attribute with a syntax error may have been meant as a block.
         if (_load.Syntax.CountIn(attribute) > 0) _load.Syntax.MissesStatements = true;
         else if (Kind == ModuleKind.Declaration)
             Found.Error(attribute.NamePlace,
@@ -183,7 +182,7 @@ internal sealed class ModuleDefinition
 
     private bool IsFirst(string id, BlockSyntax block) => IsFirst(_ids, id, block);
 
-    // Declarations and namespaces share their names, whatever block they come from.
+    // Declarations and imports share one set of names.
     private bool IsFirstOfName(BlockSyntax block) => IsFirst(_names, block.Label!.Text, block);
 
     private bool IsFirst(Dictionary<string, SourcePlace> known, string id, BlockSyntax block)

@@ -4,7 +4,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>Where a body of statements stands, and so what may stand in it.</summary>
+/// <summary>The context of a body of statements, which determines the statements that it may contain.</summary>
 internal enum ModuleKind : byte
 {
     /// <summary>The files that the node was started with.</summary>
@@ -16,14 +16,15 @@ internal enum ModuleKind : byte
     /// <summary>The files that an <c>import</c> block names: declarations only.</summary>
     Import,
 
-    /// <summary>The <c>template</c> of a <c>foreach</c> block: sees what stands around it.</summary>
+    /// <summary>The <c>template</c> of a <c>foreach</c> block. It can refer to the enclosing module.</summary>
     Template,
 
-    /// <summary>What a server gives to run beside the node's own files. Neither sees the other.</summary>
+    /// <summary>A configuration from a server, which runs beside the node's own files. Neither can refer to the
+    /// other.</summary>
     Served,
 }
 
-/// <summary>The blocks of the language itself.</summary>
+/// <summary>The names of the blocks that are built into the language.</summary>
 internal static class ModuleBlocks
 {
     public const string Declare = "declare";
@@ -94,10 +95,10 @@ internal sealed record ImportStringOptions
     public Secret Content { get; init; } = new("");
 }
 
-/// <summary>What an <c>import</c> block that runs as a component knows of its module.</summary>
-/// <param name="Files">The files that together are the module.</param>
+/// <summary>The exports of an <c>import</c> block that runs as a component: the files that it has loaded.</summary>
+/// <param name="Files">The files that make up the module.</param>
 public sealed record ModuleExports(IReadOnlyList<SourceFile> Files);
 
-/// <summary>What a block that asks a server for components has got.</summary>
-/// <param name="File">It is a configuration without the blocks that configure the node.</param>
+/// <summary>The exports of a block that fetches components from a server.</summary>
+/// <param name="File">The fetched configuration. It may not contain blocks that configure the node.</param>
 public sealed record ServedConfiguration(SourceFile File);

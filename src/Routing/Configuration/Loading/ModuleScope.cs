@@ -8,13 +8,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>
-/// What names mean in a module: its components by their ids, its arguments, the item of a <c>foreach</c>, and the
-/// functions of the language.
-/// </summary>
+/// <summary>Resolves names in a module: its components by id, its arguments, the item of a <c>foreach</c>, and the
+/// standard library.</summary>
 internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
 {
-    // loki.source.file.label is the longest id.
+    // An upper bound on the parts of an id, such as loki.source.file.label.
     private const int IdPartsMax = 6;
 
     private ModuleDefinition Definition => module.Definition;
@@ -23,11 +21,11 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
     public bool TryResolve(IReadOnlyList<string> path, [NotNullWhen(true)] out Value? value, out int used)
     {
         if (TryResolveOwn(path, out value, out used)) return true;
-        if (FindId(path) is not null) return false; // what it is to mean is not there
+        if (FindId(path) is not null) return false; // the component has no exports yet
         if (Definition.Kind == ModuleKind.Template)
             return new ModuleScope(module.Outer!, evaluation).TryResolve(path, out value, out used);
         if (module.Load.Library.TryResolve(path, out value, out used)) return true;
-        // After a syntax error that swallowed a component, its name is not known; complaining about it would mislead.
+        // A syntax error may have swallowed the component, so reporting its name as unknown would mislead.
         if (!module.Load.Syntax.MissesStatements) return false;
         (value, used) = (UnknownValue.Untyped, 1);
         return true;
@@ -42,7 +40,7 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
                 Suggestion.DidYouMean(path[1], declared.Arguments.Keys)
                 ?? $"declare it: argument \"{path[1]}\" {{ }}");
         if (path.Count < 2 || !IsComponentNamespace(path[0])) return module.Load.Library.Explain(path);
-        // loki.write.defualt.receiver: the last part is the export, if there are enough of them for one.
+        // In a path like loki.write.defualt.receiver, the last part is the export, unless the path is too short.
         var wrong = string.Join('.', path.Take(Math.Max(2, path.Count - 1)));
         var hint = Suggestion.DidYouMean(wrong, Ids)
             ?? Suggestion.DidYouMean(string.Join('.', path), Ids)
@@ -88,7 +86,7 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
         return true;
     }
 
-    // One export alone where one is named: the others may depend on what asks for it.
+    // Evaluate only the export that is named, because the others may depend on the referring block.
     private (Value Value, int Used) OfCustom(string id, IReadOnlyList<string> path, int used)
     {
         if (module.Custom(id) is not { } made) return (evaluation.UnknownModule(), used);
@@ -100,7 +98,7 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
             : exports.Keys.Select(name => KeyValuePair.Create(name, evaluation.Export(made, name)))), used);
     }
 
-    // The longest id counts.
+    // The longest matching id wins.
     private string? FindId(IReadOnlyList<string> path)
     {
         for (var parts = Math.Min(path.Count, IdPartsMax); parts > 0; parts--)
@@ -119,7 +117,7 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
         return at?.Definition.Kind == ModuleKind.Declaration ? at.Definition : null;
     }
 
-    // loki, discovery, …: what begins otherwise is more likely a mistyped function or constant.
+    // Such as loki or discovery. A path with another first name is more likely a mistyped function or constant.
     private bool IsComponentNamespace(string name)
     {
         var start = name + ".";

@@ -7,17 +7,18 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>Goes through a module and all that it makes: checks everything, and lists what is to run.</summary>
+/// <summary>Traverses a module and all modules that it instantiates. It checks every block, and lists those that will
+/// run.</summary>
 internal sealed class ModuleWalk(LoadContext load)
 {
     private readonly HashSet<ModuleDefinition> _checked = new(ReferenceEqualityComparer.Instance);
 
     private List<ConfiguredBlock> _examined = [];
 
-    /// <summary>What is to run, in file order.</summary>
+    /// <summary>The blocks that will run, in file order.</summary>
     public List<ConfiguredBlock> Blocks { get; } = [];
 
-    /// <summary>What stands in templates that have no items, or none that are known.</summary>
+    /// <summary>The blocks in templates whose collection is empty or not known yet.</summary>
     public List<ConfiguredBlock> Templates { get; } = [];
 
     public void Walk(Module module)
@@ -47,7 +48,8 @@ internal sealed class ModuleWalk(LoadContext load)
             new ConfiguredBlock(description, syntax, module, evaluation.Read, evaluation.MetUnknownModule));
     }
 
-    /// <summary>Binds a block to the types of what it refers to; the values come when it runs.</summary>
+    /// <summary>Type-checks a block against the exports that it refers to. Their values are only known at run
+    /// time.</summary>
     private Evaluation Check(Module module, Type options, BlockSyntax syntax)
     {
         var problems = new DiagnosticBag();
@@ -66,7 +68,7 @@ internal sealed class ModuleWalk(LoadContext load)
         if (module.Namespace(name) is { } imported) Walk(imported);
     }
 
-    // Until the server has answered, the rest runs without it.
+    // Until the server has answered, the rest of the configuration runs without the served part.
     private void WalkServed(string id)
     {
         if (load.ReadBy<ServedConfiguration>(id) is not { } served) return;
@@ -159,7 +161,7 @@ internal sealed class ModuleWalk(LoadContext load)
                 Walk(module.Inner(loop.Template, $"{id}/{name}", new(options.Variable, item), isCheck: false));
     }
 
-    /// <summary>Finds the mistakes of a template, with an item of which nothing is known.</summary>
+    /// <summary>Checks a template with an unknown item, and returns its blocks.</summary>
     private List<ConfiguredBlock> Examine(Module template)
     {
         var outside = _examined;

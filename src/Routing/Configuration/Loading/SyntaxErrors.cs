@@ -3,8 +3,7 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>Where files have syntax errors, so that what such an error has damaged is not complained of
-/// again.</summary>
+/// <summary>Records where files have syntax errors, so that damaged statements cause no follow-up errors.</summary>
 internal sealed class SyntaxErrors
 {
     private readonly Dictionary<SourceFile, int[]> _offsets = [];
@@ -29,12 +28,12 @@ internal sealed class SyntaxErrors
 
     public int CountIn(StatementSyntax statement)
     {
-        // What was implied has none.
+        // Implied statements come from a generated source, which has no errors.
         var errors = _offsets.GetValueOrDefault(statement.Place.Source, []);
         return IndexFrom(errors, statement.Place.End + 1) - IndexFrom(errors, statement.Place.Offset);
     }
 
-    // Index of the first offset that is not smaller. Offsets differ: there is one error a line.
+    // Returns the index of the first offset that is not smaller. Offsets are distinct: a line has at most one error.
     private static int IndexFrom(int[] offsets, int least)
     {
         var index = Array.BinarySearch(offsets, least);

@@ -8,47 +8,45 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Loading;
 
-/// <summary>A block that a configuration has and that does not run.</summary>
-/// <param name="Id">As other blocks would refer to it.</param>
+/// <summary>A block of the configuration that does not run.</summary>
+/// <param name="Id">The block's id, as other blocks would refer to it.</param>
 /// <param name="Name">The block's name.</param>
-/// <param name="Place">Name and label in the file.</param>
-/// <param name="Reason">Why.</param>
+/// <param name="Place">The location of the block's name and label.</param>
+/// <param name="Reason">Why the block does not run.</param>
 public sealed record DisabledBlock(string Id, string Name, SourcePlace Place, string Reason);
 
-/// <summary>Where bodies stand that something is taken out of.</summary>
-/// <param name="Shown">What ids in messages begin with.</param>
-/// <param name="Path">What the ids of running components begin with, without the slash behind it.</param>
-/// <param name="Kind">What may stand in them.</param>
-/// <param name="Declared">Namespaces and declarations that are known around them.</param>
+/// <summary>The module context of the bodies that are being pruned.</summary>
+/// <param name="Shown">The prefix of ids in messages.</param>
+/// <param name="Path">The prefix of the ids of running components, without the trailing slash.</param>
+/// <param name="Kind">The kind of module that the bodies belong to.</param>
+/// <param name="Declared">The imports and declarations of the enclosing modules.</param>
 internal sealed record PruningPlace(
     string Shown, string Path, ModuleKind Kind, IReadOnlyCollection<string> Declared)
 {
     /// <summary>The files that the node was started with.</summary>
     public static PruningPlace Configuration { get; } = new("", "", ModuleKind.Configuration, []);
 
-    /// <summary>How many modules it stands in.</summary>
+    /// <summary>The number of imports that the module is nested in.</summary>
     public int Depth { get; init; }
 
     /// <summary>The files of an imported module.</summary>
     public static PruningPlace OfModule(string path) => new(path + "/", path, ModuleKind.Import, []);
 }
 
-/// <summary>
-/// Takes blocks that Alloy has and Weir has not out of a configuration, and with them what cannot work without them:
-/// a reference in a list is left out; a component with another kind of reference, or with a list that loses all of its
-/// elements, is disabled as well.
-/// </summary>
-/// <param name="load">What there is, and what runs already.</param>
-/// <param name="diagnostics">Gets a warning for all that is left out.</param>
-/// <param name="place">Where the bodies stand.</param>
+/// <summary>Removes the Alloy blocks that Weir does not support from a configuration, together with the blocks that
+/// depend on them. A reference in a list is only dropped. A component with any other reference to such a block, or with
+/// a list that loses all its elements, is disabled too.</summary>
+/// <param name="load">The catalog, and the exports of the components that are already running.</param>
+/// <param name="diagnostics">Receives a warning for everything that is removed.</param>
+/// <param name="place">The module context of the bodies.</param>
 internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnostics, PruningPlace place)
 {
     private const string Code = "disabled";
 
-    // As many modules may stand in each other; one that imports itself is refused when it is made.
+    // The same limit as for modules. A module that imports itself is rejected when it is instantiated.
     private const int DepthMax = Module.DepthMax;
 
-    // Of an id: the longest name of Alloy has three parts, a component of a module one more, and the label.
+    // An upper bound on the parts of an id: three for Alloy's longest name, one more in a module, and the label.
     private const int PartsMax = 8;
 
     private static readonly string[] Joining = ["array.concat", "concat"];
@@ -56,16 +54,16 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
     private readonly Dictionary<string, DisabledBlock> _disabled = new(StringComparer.Ordinal);
     private readonly List<DisabledBlock> _inModules = [];
 
-    // Namespaces and declarations that are known here: a component of theirs may be called like one of Alloy's.
+    // The imports and declarations in scope. Their custom components may have the same name as an Alloy component.
     private readonly HashSet<string> _declared = new(place.Declared, StringComparer.Ordinal);
 
-    // By name of a custom component: the exports that it no longer has.
+    // The exports that each custom component has lost, by the component's name.
     private readonly Dictionary<string, List<string>> _lostExports = new(StringComparer.Ordinal);
 
-    // Such exports of the components that are made of it: id and name.
+    // The lost exports of the instances of those components, as id.export.
     private readonly HashSet<string> _missing = new(StringComparer.Ordinal);
 
-    /// <summary>What was taken out, in the order of its discovery.</summary>
+    /// <summary>The removed blocks, in order of discovery.</summary>
     public IReadOnlyList<DisabledBlock> Disabled =>
         [.. _disabled.Values.Where(block => block.Name != ModuleBlocks.Export), .. _inModules];
 
@@ -101,12 +99,12 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         return [.. bodies.Select(Pruned)];
     }
 
-    // It gives its name to custom components.
+    // Whether the block's label becomes the name or namespace of custom components.
     private static bool IsNamed(BlockSyntax block) => block.Label is not null
         && (block.Name == ModuleBlocks.Declare
             || block.Name.StartsWith(ModuleBlocks.ImportPrefix, StringComparison.Ordinal));
 
-    // What is in the module itself is taken out, and told, when the module is made.
+    // Only finds the lost exports. The module's own blocks are removed and reported when it is instantiated.
     private void FindLostExports(BlockSyntax import, IReadOnlyList<BodySyntax> bodies)
     {
         var scratch = load.Scratch;
@@ -122,7 +120,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         foreach (var (name, lost) in inside._lostExports) _lostExports[$"{import.Label!.Text}.{name}"] = lost;
     }
 
-    // Modules first: an export that they lose is lost to those who use them.
+    // Modules are pruned first, because their users must lose the same exports.
     private BodySyntax PruneModules(BodySyntax body, IReadOnlyList<BlockSyntax> around) => new(body.Place,
     [
         .. body.Statements.Select(statement => statement is BlockSyntax block ? PruneModule(block, around) : statement),
@@ -133,7 +131,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         if (block.Name == ModuleBlocks.Declare)
         {
             var name = block.Label?.Text ?? "";
-            // One that is made of it stands for all: what it imports is the same.
+            // One instance represents all, because they import the same modules.
             var made = around.FirstOrDefault(other => other.Name == name);
             return PruneInside(block, name, made is null ? block.Name + "." + name : ConfiguredBlock.IdOf(made));
         }
@@ -172,7 +170,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
             Disable(block, block.NamePlace, "Weir does not support it");
     }
 
-    // What a module that is not imported would have declared.
+    // Disables the custom components that a disabled import would have declared.
     private void FindImported(List<BlockSyntax> blocks)
     {
         var missing = blocks.Where(block => IsImport(block) && _disabled.ContainsKey(ConfiguredBlock.IdOf(block)))
@@ -199,7 +197,8 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
             .Select(statement => statement is BlockSyntax block ? Rewrite(block, isReported: true) : statement),
     ]);
 
-    /// <summary>Leaves references to disabled blocks out. Disables the block where it cannot do without.</summary>
+    /// <summary>Removes references to disabled blocks, and disables the block itself if it cannot work without
+    /// them.</summary>
     private BlockSyntax Rewrite(BlockSyntax block, bool isReported) => block.Name == ModuleBlocks.Declare
         ? block : SyntaxRecovery.With(block, Rewrite(block.Body, block, isReported), block.Name);
 
@@ -226,7 +225,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
                 statements.Add(ReferenceEquals(value, attribute.Value) ? attribute
                     : new AttributeSyntax(attribute.Name, attribute.NamePlace, value));
             }
-            // A block of the node goes on without the argument: logging still logs.
+            // A settings block keeps running without the argument, so that logging still logs.
             else if (!load.Catalog.TryFind(owner.Name, out var description) || description.IsComponent)
             {
                 Disable(owner, attribute.Value.Place,
@@ -237,7 +236,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         return new BodySyntax(body.Place, statements);
     }
 
-    /// <returns>Null when nothing is left of it.</returns>
+    /// <returns>Null if nothing of the expression is left.</returns>
     private ExpressionSyntax? Rewrite(ExpressionSyntax expression, bool isReported)
     {
         if (DisabledIn(expression).Count == 0) return expression;
@@ -260,7 +259,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         foreach (var expression in expressions)
         {
             if (Rewrite(expression, isReported) is { } kept) left.Add(kept);
-            else if (isReported && expression is not ArraySyntax) // of a list, its elements have been told
+            else if (isReported && expression is not ArraySyntax) // a list's elements are already reported
                 diagnostics.Warning(expression.Place,
                     $"this reference is ignored: {string.Join(", ", DisabledIn(expression))} does not run", code: Code);
         }

@@ -2,24 +2,25 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>A block of the configuration that is being written: attributes and blocks in their order.</summary>
-/// <param name="name">As the block is called: <c>loki.write</c>.</param>
-/// <param name="label">Null for none.</param>
+/// <summary>A block of the Alloy configuration that is being generated, with its attributes and nested blocks in
+/// order.</summary>
+/// <param name="name">The block's name, such as <c>loki.write</c>.</param>
+/// <param name="label">The block's label, or null.</param>
 internal sealed class AlloyBlock(string name, string? label = null)
 {
     private readonly List<string> _comments = [];
     private readonly List<(string Name, string Expression)> _attributes = [];
     private readonly List<AlloyBlock> _blocks = [];
 
-    /// <summary>What it was made of in Promtail's file; null: it is a part of what the block around it was made
-    /// of.</summary>
+    /// <summary>The section of the Promtail file that the block was converted from. If null, the enclosing block's
+    /// origin applies.</summary>
     public Section? Origin { get; set; }
 
     public IReadOnlyList<AlloyBlock> Blocks => _blocks;
 
     public bool IsEmpty => _attributes.Count == 0 && _blocks.Count == 0;
 
-    /// <summary>Refers to what the component exports.</summary>
+    /// <summary>Returns the expression that refers to an export of this component.</summary>
     public string Export(string export) => $"{name}.{label}.{export}";
 
     public bool Has(string attribute) => _attributes.Exists(set => set.Name == attribute);
@@ -42,7 +43,7 @@ internal sealed class AlloyBlock(string name, string? label = null)
 
     public void Add(AlloyBlock block) => _blocks.Add(block);
 
-    /// <summary>A line above the block, without the slashes.</summary>
+    /// <summary>Adds a comment line above the block. Pass the text without the slashes.</summary>
     public void Comment(string line) => _comments.Add(line);
 
     public void WriteTo(StringBuilder text)

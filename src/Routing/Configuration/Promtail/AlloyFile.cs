@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>The configuration that is being written. Labels are unique within a component's name.</summary>
+/// <summary>The Alloy configuration that is being generated. Components of the same name get unique labels.</summary>
 internal sealed class AlloyFile
 {
     private readonly List<AlloyBlock> _blocks = [];
@@ -11,9 +11,10 @@ internal sealed class AlloyFile
 
     public IReadOnlyList<AlloyBlock> Blocks => _blocks;
 
-    /// <summary>Makes a component, to be appended when its place in the file has come.</summary>
+    /// <summary>Creates a component with a unique label. The caller appends it later, at its place in the
+    /// file.</summary>
     /// <param name="component">Name of the component.</param>
-    /// <param name="wanted">Its label; _2, _3… is added when another has it.</param>
+    /// <param name="wanted">The preferred label. If it is taken, _2, _3 and so on is appended.</param>
     public AlloyBlock Create(string component, string wanted)
     {
         var label = wanted;
@@ -23,10 +24,11 @@ internal sealed class AlloyFile
 
     public void Append(AlloyBlock block) => _blocks.Add(block);
 
-    /// <summary>A comment at the beginning of the file, without the slashes.</summary>
+    /// <summary>Adds a comment line at the beginning of the file. Pass the text without the slashes.</summary>
     public void Header(string line) => _header.Add(line);
 
-    /// <summary>A label from any text: letters, digits and underscores, no digit first.</summary>
+    /// <summary>Turns any text into a valid label: letters, digits and underscores, not starting with a
+    /// digit.</summary>
     public static string LabelOf(string text)
     {
         var label = string.Concat(text.EnumerateRunes().Select(rune =>
@@ -34,7 +36,7 @@ internal sealed class AlloyFile
         return label.Length == 0 || char.IsAsciiDigit(label[0]) ? "_" + label : label;
     }
 
-    /// <summary>Not formatted yet.</summary>
+    /// <summary>Returns the unformatted text.</summary>
     public override string ToString()
     {
         var text = new StringBuilder();

@@ -2,7 +2,7 @@ using static Weir.Routing.Configuration.Promtail.FieldKind;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Azure's discovery: its credentials stand in blocks of their own in the configuration language.</summary>
+/// <summary>The fields of Azure discovery. In Alloy syntax, its credentials go into separate blocks.</summary>
 internal static class AzureFields
 {
     public static readonly IReadOnlyList<Field> Discovery =
@@ -14,7 +14,7 @@ internal static class AzureFields
         new("client_secret", Needless),
     ];
 
-    /// <summary>The block that goes with <c>authentication_method</c>.</summary>
+    /// <summary>Adds the credentials block that matches <c>authentication_method</c>.</summary>
     public static void CopyCredentials(Section section, AlloyBlock discovery)
     {
         var method = section.Text("authentication_method") ?? "OAuth";

@@ -3,23 +3,23 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Knows of which field of Promtail's file a part of the converted text was made.</summary>
+/// <summary>Maps locations in the converted text back to the fields of the Promtail file.</summary>
 internal sealed class BlockOrigins
 {
     public static readonly BlockOrigins None = new();
 
-    // Outer blocks stand before the inner ones.
+    // Outer blocks come before their inner blocks.
     private readonly List<(SourcePlace Block, Section Origin)> _blocks = [];
 
     private BlockOrigins()
     {
     }
 
-    /// <param name="written">The blocks as they were written.</param>
+    /// <param name="written">The generated blocks, in the order of the text.</param>
     /// <param name="text">The converted text.</param>
     public BlockOrigins(IReadOnlyList<AlloyBlock> written, SourceFile text) => Add(written, Parser.Parse(text).Body);
 
-    /// <returns>Null: it was made of no single field.</returns>
+    /// <returns>The location in the Promtail file; null if the text does not come from a single field.</returns>
     public SourcePlace? Find(SourcePlace converted)
     {
         var at = _blocks.FindLastIndex(

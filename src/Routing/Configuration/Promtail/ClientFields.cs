@@ -2,7 +2,7 @@ using static Weir.Routing.Configuration.Promtail.FieldKind;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>The fields of a client: a Loki that Promtail pushes to.</summary>
+/// <summary>The fields of a Promtail client, which describes a Loki endpoint.</summary>
 internal static class ClientFields
 {
     public static readonly IReadOnlyList<Field> Endpoint =

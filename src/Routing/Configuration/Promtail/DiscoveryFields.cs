@@ -2,8 +2,8 @@ using static Weir.Routing.Configuration.Promtail.FieldKind;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>The discoveries of Promtail's file, the Docker engine's and the static one excepted, and the components
-/// that they become.</summary>
+/// <summary>The fields of Promtail's service discoveries, other than <c>static_configs</c>, and the components that
+/// they become.</summary>
 internal static class DiscoveryFields
 {
     public static readonly IReadOnlyList<Field> Docker =
@@ -140,7 +140,7 @@ internal static class DiscoveryFields
         HttpClientFields.TlsConfig,
     ];
 
-    /// <summary>Of those that find files, in the order in which Promtail takes them.</summary>
+    /// <summary>The discoveries that find file targets, in the order in which Promtail reads them.</summary>
     public static readonly IReadOnlyList<(string Field, string Component, IReadOnlyList<Field> Fields)> OfFiles =
     [
         ("dns_sd_configs", "discovery.dns", Dns), ("file_sd_configs", "discovery.file", File),

@@ -4,15 +4,13 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>
-/// Puts environment variables into a file's text before it is read as YAML, as Promtail's <c>-config.expand-env</c>
-/// does: <c>${NAME}</c>, <c>${NAME:-default}</c> and the other forms of a shell's parameter expansion, <c>$$</c> for
-/// one
-/// <c>$</c>, <c>\\</c> for one <c>\</c> and <c>\/</c> for a slash. A <c>$</c> that no brace follows means itself.
-/// </summary>
+/// <summary>Expands environment variables in a file's text before it is parsed as YAML, as Promtail's
+/// <c>-config.expand-env</c> does. It supports <c>${NAME}</c>, <c>${NAME:-default}</c> and the other forms of shell
+/// parameter expansion, <c>$$</c> for one <c>$</c>, <c>\\</c> for one <c>\</c> and <c>\/</c> for a slash. A <c>$</c>
+/// without a brace is literal.</summary>
 internal sealed class EnvironmentExpansion
 {
-    /// <summary>Most expansions inside each other's defaults.</summary>
+    /// <summary>The maximum nesting of expansions.</summary>
     public const int DepthMax = 16;
 
     private readonly SourceFile _file;
@@ -27,10 +25,9 @@ internal sealed class EnvironmentExpansion
         (_file, _source, _environment, _diagnostics) = (file, file.Text, environment, diagnostics);
 
     /// <summary>Expands a file.</summary>
-    /// <param name="file">The file.</param>
-    /// <param name="environment">A variable's value; null when it is not set.</param>
-    /// <param name="diagnostics">Gets expansions that cannot be understood, and variables that are not set.</param>
-    /// <returns>Null when the text becomes too long, or too much in it is wrong.</returns>
+    /// <param name="environment">Returns a variable's value, or null if it is not set.</param>
+    /// <param name="diagnostics">Receives errors for invalid expansions, and warnings for unset variables.</param>
+    /// <returns>Null if the text becomes too long, or has too many errors.</returns>
     public static ExpandedText? Expand(
         SourceFile file, Func<string, string?> environment, DiagnosticBag diagnostics) =>
         new EnvironmentExpansion(file, environment, diagnostics).Run();
@@ -94,7 +91,7 @@ internal sealed class EnvironmentExpansion
         return "${";
     }
 
-    // At "${". Null, and the position somewhere inside, when it cannot be understood.
+    // Reads the expansion at "${". If it is invalid, returns null and leaves the position somewhere inside it.
     private string? ReadExpansion(int depth)
     {
         if (depth == DepthMax) return null;
@@ -207,12 +204,12 @@ internal sealed class EnvironmentExpansion
             if (ReadParameter("}", depth, true) is not { } written) return null;
             replacement = written;
         }
-        // Each character of the value may be replaced by as much.
+        // In the worst case, every character of the value is replaced.
         if ((long)Value(name).Length * replacement.Length > PromtailYaml.LengthMax) return null;
         return Close(() => EnvironmentFunctions.Replace(Value(name), mode, pattern, replacement));
     }
 
-    // A parameter is one expansion, or text up to one of the ends or the next expansion.
+    // A parameter is either one expansion, or text up to a character of "ends" or the next expansion.
     private string? ReadParameter(string ends, int depth, bool withEscapes)
     {
         if (Current == '$' && Next == '{') return ReadExpansion(depth + 1);

@@ -3,10 +3,11 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>What a parameter expansion does to a variable's value. Positions count UTF-8 bytes.</summary>
+/// <summary>The operations of parameter expansion on a variable's value. Positions count UTF-8 bytes.</summary>
 internal static class EnvironmentFunctions
 {
-    /// <summary><c>${NAME:from:length}</c>; from the end when negative, the whole value when no number.</summary>
+    /// <summary><c>${NAME:from:length}</c>. A negative start counts from the end. If a parameter is not a number, the
+    /// whole value is returned.</summary>
     public static string Slice(string value, string from, string? length)
     {
         if (!TryNumber(from, out var start)) return value;
@@ -27,8 +28,7 @@ internal static class EnvironmentFunctions
         return changed + value[first..];
     }
 
-    /// <summary><c>${NAME#pattern}</c>, <c>##</c>, <c>%</c> and <c>%%</c>: without what matches at its beginning or
-    /// end.</summary>
+    /// <summary><c>${NAME#pattern}</c>, <c>##</c>, <c>%</c> and <c>%%</c> remove a matching prefix or suffix.</summary>
     public static string Trim(string value, string pattern, bool atEnd, bool isLongest)
     {
         var glob = ShellPattern.Parse(pattern);

@@ -3,8 +3,7 @@ using Weir.Routing.Configuration.Library;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>A text that was made from a file, and where each of its characters comes from. Immutable once
-/// built.</summary>
+/// <summary>A file's text after variable expansion, with the source location of each character. Immutable.</summary>
 internal sealed class ExpandedText
 {
     private readonly SourceFile _file;
@@ -15,7 +14,7 @@ internal sealed class ExpandedText
 
     public string Text { get; }
 
-    /// <summary>Reports bytes of the file that were no text.</summary>
+    /// <summary>Reports bytes of the file that were not valid UTF-8.</summary>
     public void ReportDamage(DiagnosticBag diagnostics) => _file.ReportDamage(diagnostics, offset =>
     {
         var (start, line) = (_file.LineStart(_file.LineOf(offset)), _file.LineText(_file.LineOf(offset)).ToString());
@@ -24,17 +23,16 @@ internal sealed class ExpandedText
         return isComment ? start + line.Length : null;
     });
 
-    /// <summary>The file as it is.</summary>
+    /// <summary>Wraps a file without expanding it.</summary>
     public static ExpandedText Unchanged(SourceFile file) => new(file, file.Text, [new Piece(0, 0, null)]);
 
     /// <param name="file">The file that was read.</param>
-    /// <param name="text">What became of it.</param>
-    /// <param name="pieces">Ascending, the first at 0.</param>
+    /// <param name="text">The expanded text.</param>
+    /// <param name="pieces">The pieces in ascending order, starting at 0.</param>
     public static ExpandedText Of(SourceFile file, string text, List<Piece> pieces) => new(file, text, pieces);
 
-    /// <summary>Where the characters from <paramref name="start"/> to <paramref name="end"/> come from: for a
-    /// variable's
-    /// value, the place that names the variable.</summary>
+    /// <summary>Maps a range of the expanded text to its location in the file. A variable's value maps to the reference
+    /// to the variable.</summary>
     public SourcePlace PlaceOf(int start, int end)
     {
         var first = Math.Clamp(start, 0, Text.Length);
@@ -67,9 +65,10 @@ internal sealed class ExpandedText
         return low;
     }
 
-    /// <summary>A run of the text.</summary>
-    /// <param name="Start">Its first character in the text.</param>
-    /// <param name="Source">Its first character in the file.</param>
-    /// <param name="SourceLength">What it replaces in the file; null where it stands in both.</param>
+    /// <summary>A run of the expanded text that is either copied from the file or substituted.</summary>
+    /// <param name="Start">Its offset in the expanded text.</param>
+    /// <param name="Source">Its offset in the file.</param>
+    /// <param name="SourceLength">The length of the text that it replaces in the file; null if it is copied
+    /// unchanged.</param>
     internal readonly record struct Piece(int Start, int Source, int? SourceLength);
 }

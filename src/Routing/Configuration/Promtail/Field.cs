@@ -1,35 +1,35 @@
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>What a field of Promtail's file holds.</summary>
+/// <summary>The type of a field in a Promtail file.</summary>
 internal enum FieldKind : byte
 {
     Text,
 
-    /// <summary>One of some words, in any case; written in lower case.</summary>
+    /// <summary>One of a fixed set of words. It is read in any case, and written in lower case.</summary>
     Word,
 
-    /// <summary>A regular expression of Go.</summary>
+    /// <summary>A regular expression in Go's syntax.</summary>
     Regex,
     Flag,
     Integer,
     Number,
 
-    /// <summary>Go's duration.</summary>
+    /// <summary>A duration in Go's syntax.</summary>
     Duration,
 
-    /// <summary>Prometheus' duration, which also has days, weeks and years.</summary>
+    /// <summary>A duration in Prometheus' syntax, which also has days, weeks and years.</summary>
     LongDuration,
 
     /// <summary>A number of bytes, with or without a unit.</summary>
     Size,
 
-    /// <summary>Likewise, where the attribute is a number.</summary>
+    /// <summary>Like <see cref="Size"/>, but written as a plain number of bytes.</summary>
     ByteCount,
 
-    /// <summary>A list of texts; one text stands for a list of one.</summary>
+    /// <summary>A list of strings. A single string counts as a list of one.</summary>
     Texts,
 
-    /// <summary>A list of texts, joined by commas into one.</summary>
+    /// <summary>A list of strings that becomes one comma-separated string.</summary>
     JoinedTexts,
     Numbers,
     TextMap,
@@ -40,7 +40,8 @@ internal enum FieldKind : byte
     /// <summary>A map of names to a text or a list of texts.</summary>
     TextListMap,
 
-    /// <summary>The same, or with each header's <c>values</c>, <c>secrets</c> and <c>files</c>.</summary>
+    /// <summary>Like <see cref="TextListMap"/>, but a header may also have <c>values</c>, <c>secrets</c> and
+    /// <c>files</c>.</summary>
     Headers,
 
     /// <summary>A map that becomes a block.</summary>
@@ -49,49 +50,49 @@ internal enum FieldKind : byte
     /// <summary>A list of maps, each of which becomes a block.</summary>
     Blocks,
 
-    /// <summary>A map whose fields stand in the block itself.</summary>
+    /// <summary>A map whose fields go directly into the enclosing block.</summary>
     Inline,
 
-    /// <summary>Needs no equivalent; accepted with any value.</summary>
+    /// <summary>A field that the table does not convert. It is accepted with any value.</summary>
     Needless,
 
-    /// <summary>Has no equivalent, but little depends on it: a warning.</summary>
+    /// <summary>A field that has no equivalent but matters little, and so only gets a warning.</summary>
     Missed,
 }
 
 /// <summary>One field of a section of Promtail's file, and what it becomes.</summary>
-/// <param name="Name">In Promtail's file.</param>
-/// <param name="Kind">What it holds.</param>
+/// <param name="Name">The field's name in the Promtail file.</param>
 /// <param name="Target">Name of the attribute or block that it becomes, when it differs.</param>
 internal sealed record Field(string Name, FieldKind Kind, string? Target = null)
 {
     /// <summary>Name of the attribute or block.</summary>
     public string Attribute => Target ?? Name;
 
-    /// <summary>The attribute's own default, as the file would spell it; a field with this value is left out.</summary>
+    /// <summary>The Alloy attribute's default, in Promtail's spelling. A field with this value is omitted.</summary>
     public string? Default { get; init; }
 
-    /// <summary>Promtail's default where the attribute's differs; written when the field is absent. For a
-    /// list, it is "", which stands for an empty one.</summary>
+    /// <summary>Promtail's default, if it differs from the attribute's. It is written when the field is absent. For a
+    /// list, "" stands for the empty list.</summary>
     public string? Otherwise { get; init; }
 
-    /// <summary>The effect of <see cref="Otherwise"/>, if it is hardly intended and gets a warning.</summary>
+    /// <summary>Describes the effect of <see cref="Otherwise"/> for a warning, if that effect is unlikely to be
+    /// intended.</summary>
     public string? IfMissing { get; init; }
 
-    /// <summary>Promtail uses the default in place of an invalid value.</summary>
+    /// <summary>Whether Promtail replaces an invalid value with the default.</summary>
     public bool FallsBack { get; init; }
 
     public bool IsRequired { get; init; }
 
-    /// <summary>Of a block: without it, it is as if it stood there empty.</summary>
+    /// <summary>For a block, whether it is treated as present and empty when it is missing.</summary>
     public bool IsImplied { get; init; }
 
-    /// <summary>Of a block, or inline map.</summary>
+    /// <summary>The nested fields of a block or inline map.</summary>
     public IReadOnlyList<Field> Fields { get; init; } = [];
 
-    /// <summary>Of a word: those there are.</summary>
+    /// <summary>The allowed values of a <see cref="FieldKind.Word"/> field.</summary>
     public IReadOnlyList<string> Words { get; init; } = [];
 
-    /// <summary>Of what has no equivalent: what that means for the operator.</summary>
+    /// <summary>For a field without an equivalent, the hint that tells the operator the consequence.</summary>
     public string? Hint { get; init; }
 }

@@ -5,10 +5,10 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Converts the sections of a file, one by one.</summary>
+/// <summary>Converts the top-level sections of a Promtail file to Alloy blocks.</summary>
 internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag diagnostics)
 {
-    /// <summary>Promtail's, where only the address is given.</summary>
+    /// <summary>Promtail's default port, which applies if only the address is set.</summary>
     private const string PortDefault = "80";
 
     private const string PositionsOtherwise = "/var/log/positions.yaml";
@@ -35,7 +35,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         new("max_poll_frequency", FieldKind.Duration) { Default = "250ms" },
     ];
 
-    /// <summary>Those of the file itself.</summary>
+    /// <summary>The top-level fields of a Promtail file.</summary>
     public static readonly IReadOnlyList<string> Fields =
     [
         "server", "client", "clients", "positions", "scrape_configs", "target_config", "limits_config", "global",
@@ -45,13 +45,13 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
     private readonly AlloyFile _file = new();
     private bool _readsInput;
 
-    /// <summary>As they stand in the text.</summary>
+    /// <summary>The generated blocks, in the order of the text.</summary>
     public IReadOnlyList<AlloyBlock> Blocks => _file.Blocks;
 
     /// <summary><c>server.http_path_prefix</c>, after <see cref="Convert"/>.</summary>
     public string PathPrefix { get; private set; } = "";
 
-    /// <returns>The text, not formatted, where Promtail listened, and where it kept its positions.</returns>
+    /// <returns>The unformatted text, Promtail's listen address, and the path of its positions file.</returns>
     public (string Text, string? ListenAddress, string PositionsFile) Convert()
     {
         _file.Header($"Converted from {file.Name}.");
@@ -105,7 +105,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         return address;
     }
 
-    /// <returns>"" for every address.</returns>
+    /// <returns>The host to listen on; "" for all addresses.</returns>
     private string ListenHost(Section server)
     {
         var host = server.Text("http_listen_address") ?? "";
@@ -126,7 +126,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         var sections = new List<Section>(root.Subs("clients"));
         if (root.Sub("client") is { } single)
         {
-            // Old Helm charts write one without a url beside clients. Promtail takes it for none.
+            // Old Helm charts write a client without a url beside clients. Promtail ignores it.
             if (sections.Count == 0 || single.Find("url") is not null) sections.Add(single);
             else
                 diagnostics.Warning(single.Place, "client has no url: nothing is sent there",
@@ -164,7 +164,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             endpoint.Set("url", Literal.Text(url));
             if (!url.StartsWith("http://", StringComparison.OrdinalIgnoreCase)
                 && !url.StartsWith("https://", StringComparison.OrdinalIgnoreCase)
-                && !url.StartsWith("${", StringComparison.Ordinal)) // that has been reported
+                && !url.StartsWith("${", StringComparison.Ordinal)) // already reported
                 diagnostics.Error(section.Find("url")!.Value.Place, "the url does not begin with http:// or https://",
                     "use a URL such as http://loki:3100/loki/api/v1/push");
         }
@@ -178,7 +178,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
     {
         if (root.Sub("positions") is not { } positions) return PositionsOtherwise;
         var name = positions.Text("filename");
-        // A period changes nothing: positions are committed together with the lines that they cover.
+        // sync_period has no effect, because positions are committed together with the lines that they cover.
         positions.Canonical(new Field("sync_period", FieldKind.Duration));
         positions.Flag("ignore_invalid_yaml");
         positions.Finish();

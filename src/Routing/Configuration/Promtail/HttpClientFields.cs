@@ -21,7 +21,7 @@ internal static class HttpClientFields
         new("proxy_connect_header", TextListMap),
     ];
 
-    /// <summary>All of them, attributes before blocks.</summary>
+    /// <summary>All fields of an HTTP client, with attributes before blocks.</summary>
     public static readonly IReadOnlyList<Field> All =
     [
         new("bearer_token", Text), new("bearer_token_file", Text), .. Proxy,

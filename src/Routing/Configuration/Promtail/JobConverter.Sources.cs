@@ -61,10 +61,10 @@ internal sealed partial class JobConverter
         section.CopyAll(SourceFields.Syslog, source.Add("listener"));
     }
 
-    // Events of Windows pass through rules of their own, and what Cloudflare sends through none.
+    // Windows events get a separate loki.relabel for their rules, and Cloudflare ignores rules.
     private bool TakesNoRules => job.Find("windows_events") is not null || job.Find("cloudflare") is not null;
 
-    // This source takes no rules; its entries pass through a component that has them.
+    // This source accepts no rules, so its entries pass through a loki.relabel that has them.
     private void AddWindowsEvents()
     {
         if (job.Sub("windows_events") is not { } section) return;
@@ -107,7 +107,7 @@ internal sealed partial class JobConverter
         section.Finish();
     }
 
-    // loki.source.gelf takes no labels, so that rules set them before the others run.
+    // loki.source.gelf has no labels argument, so rules set the labels before the other rules run.
     private IReadOnlyList<(string Key, string Text)> GelfLabels() =>
         job.Find("gelf") is { Value: YamlMap } ? job.Sub("gelf")?.Pairs("labels", areLabels: true) ?? [] : [];
 

@@ -9,7 +9,7 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
 {
     private const string HostLabel = "__host__";
 
-    // Labels are written out for each target of a list: both are short in all that is meant.
+    // Limits targets times labels, because the labels are repeated for each target. Real files are far below it.
     private const int TargetLabelsMax = 100_000;
 
     private static readonly IReadOnlyList<Field> Decompression =
@@ -56,8 +56,8 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
         foreach (var block in _blocks) surroundings.File.Append(block);
     }
 
-    /// <summary>Appends what reads standard input in place of all jobs. As in Promtail, this job lends it labels and
-    /// stages.</summary>
+    /// <summary>Appends a source for standard input, which replaces all jobs. As in Promtail, it uses this job's labels
+    /// and stages.</summary>
     public void ConvertInput()
     {
         ReadStages();
@@ -96,7 +96,7 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
         if (targets.Count > 0) _fileTargets.Add(Literal.Lines(targets));
     }
 
-    // Without one, every node of a cluster would read the targets of all: their files are found on one only.
+    // Without a selector, every node would get the targets of the whole cluster, though their files are on only one.
     private static void AddNodeSelector(Section section, AlloyBlock discovery)
     {
         if (section.Find("selectors") is not null) return;
@@ -195,7 +195,7 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
         if (!surroundings.FileWatch.IsEmpty) source.Add(surroundings.FileWatch);
     }
 
-    /// <summary>Promtail needs no format while decompression is off.</summary>
+    /// <summary>Whether decompression is off and has no format, which Promtail accepts.</summary>
     private bool LacksUnusedFormat() => job.Sub("decompression") is { } section
         && section.Flag("enabled") != true && string.IsNullOrEmpty(section.Text("format"));
 

@@ -1,10 +1,10 @@
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>What scrape configurations read. Promtail looks for one kind after the other and takes the first.
-/// </summary>
+/// <summary>Determines which source a scrape config reads. Promtail checks the kinds of sources in order, and uses only
+/// the first that is configured.</summary>
 internal static class JobSources
 {
-    // In Promtail's order. All that find files are of one kind.
+    // In Promtail's order. All discoveries of files count as one kind.
     private static readonly string[][] Kinds =
     [
         ["static_configs", .. DiscoveryFields.OfFiles.Select(known => known.Field)],
@@ -17,7 +17,7 @@ internal static class JobSources
         entry.Value is YamlList { Items.Count: 0 }
         && (Kinds[0].Contains(entry.Key.Text) || entry.Key.Text == "docker_sd_configs"));
 
-    /// <returns>The job without what Promtail does not read, which is reported.</returns>
+    /// <returns>The job without the sources that Promtail ignores. Each of them gets a warning.</returns>
     public static Section WithoutUnread(Section job)
     {
         var given = job.Map.Entries.Where(entry => entry.Value is not (YamlScalar { IsNull: true } or YamlList

@@ -1,10 +1,7 @@
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>
-/// Converts <c>limits_config</c>. Its limits hold for all jobs together, so that one <c>loki.process</c> between the
-/// jobs
-/// and the clients applies them.
-/// </summary>
+/// <summary>Converts <c>limits_config</c>. Its limits apply to all jobs together, so one <c>loki.process</c> between
+/// the jobs and the clients enforces them.</summary>
 internal sealed class LimitsConverter
 {
     // Promtail counts lines that are too long under this reason.
@@ -25,10 +22,10 @@ internal sealed class LimitsConverter
         limits.Finish();
     }
 
-    /// <summary>Most streams of a push; null for any number.</summary>
+    /// <summary>The value of <c>max_streams</c>; null for no limit.</summary>
     public string? MaxStreams { get; }
 
-    /// <summary>The component that applies the limits, null when there are none.</summary>
+    /// <summary>Creates the component that applies the limits, or returns null if there are none.</summary>
     public AlloyBlock? Create(string forwardTo)
     {
         if (_stages.Count == 0) return null;

@@ -7,21 +7,22 @@ internal static class Literal
 {
     public const string Null = "null";
 
-    /// <summary>As a raw string when that spares escapes: regular expressions stay legible.</summary>
+    /// <summary>Writes a string literal. It uses a raw string if that avoids escapes, so that regular expressions stay
+    /// legible.</summary>
     public static string Text(string text) =>
         text.AsSpan().IndexOfAny('\\', '"') >= 0 && !text.Any(one => one is '`' or '\uFEFF' || char.IsControl(one))
             ? $"`{text}`" : StringLiteral.Encode(text);
 
     public static string Texts(IEnumerable<string> texts) => List(texts.Select(Text));
 
-    /// <summary>On one line.</summary>
+    /// <summary>Writes a list on one line.</summary>
     public static string List(IEnumerable<string> expressions) => "[" + string.Join(", ", expressions) + "]";
 
-    /// <summary>One element a line; none and one stand on one line.</summary>
+    /// <summary>Writes a list with one element per line, or on one line if it has fewer than two elements.</summary>
     public static string Lines(IReadOnlyList<string> expressions) =>
         expressions.Count < 2 ? List(expressions) : "[\n" + string.Concat(expressions.Select(one => one + ",\n")) + "]";
 
-    /// <summary>One field a line, empty on one.</summary>
+    /// <summary>Writes a map with one field per line.</summary>
     public static string Map(IReadOnlyCollection<(string Key, string Expression)> fields) =>
         fields.Count == 0
             ? "{}"

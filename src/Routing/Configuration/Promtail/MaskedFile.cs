@@ -2,12 +2,12 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>A file of Promtail for people to read: without comments, passwords and the like.</summary>
+/// <summary>Renders a Promtail file for display, without comments and with its secrets masked.</summary>
 internal static class MaskedFile
 {
     private const string Mask = "<secret>";
 
-    /// <param name="root">As written, variables not expanded.</param>
+    /// <param name="root">The file as it was written, without variable expansion.</param>
     public static string Compose(YamlNode root)
     {
         var text = new StringBuilder();

@@ -7,7 +7,7 @@ namespace Weir.Routing.Configuration.Promtail;
 /// <summary>Converts the stage <c>metrics</c>, whose types may be written in any case.</summary>
 internal static class MetricConverter
 {
-    // Promtail's metrics keep their names, whatever the prefix of others is.
+    // Promtail's default prefix, so that the metrics keep their names.
     private const string Prefix = "promtail_custom_";
 
     private static readonly IReadOnlyList<string> Types = ["counter", "gauge", "histogram"];
@@ -34,7 +34,7 @@ internal static class MetricConverter
     private static readonly IReadOnlyList<Field> Histogram =
         [new("value", Text), new("buckets", Numbers)];
 
-    // Of a histogram that names none: those of Prometheus' Go client.
+    // The default buckets of Prometheus' Go client, for a histogram that sets none.
     private const string BucketsOtherwise = "[0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]";
 
     /// <summary>Adds a block for each metric.</summary>

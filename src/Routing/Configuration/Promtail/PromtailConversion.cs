@@ -3,11 +3,11 @@ using Weir.Routing.Configuration.Doctor;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>What became of a Promtail file.</summary>
-/// <param name="AlloyText">The same in the configuration language, formatted.</param>
-/// <param name="ListenAddress"><c>host:port</c> on which Promtail served <c>/ready</c> and <c>/metrics</c>, without
-/// the host for every address; "" when it served none, null when the file does not say. The configuration language has
-/// no place for it, the command line does.</param>
+/// <summary>The result of converting a Promtail file.</summary>
+/// <param name="AlloyText">The equivalent configuration in Alloy syntax, formatted.</param>
+/// <param name="ListenAddress">The <c>host:port</c> on which Promtail served <c>/ready</c> and <c>/metrics</c>, without
+/// the host for all addresses. It is "" if the server was disabled, and null if the file does not set it. In Weir this
+/// is a command-line flag.</param>
 /// <param name="PositionsFile">Where Promtail kept its positions.</param>
 /// <param name="Masked">The file as it was written, without passwords and the like.</param>
 public sealed record PromtailConversion(
@@ -18,8 +18,8 @@ public sealed record PromtailConversion(
     /// <summary><c>server.http_path_prefix</c>; "" if there is none.</summary>
     internal string PathPrefix { get; init; } = "";
 
-    /// <summary>Findings about the converted text as findings about the fields of the file that it was made of.
-    /// </summary>
+    /// <summary>Maps findings about the converted text to the fields of the Promtail file that they come
+    /// from.</summary>
     public IReadOnlyList<Diagnostic> InFile(IEnumerable<Diagnostic> findings)
     {
         var located = new DiagnosticBag();

@@ -4,24 +4,22 @@ using Weir.Routing.Configuration.Formatting;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>
-/// Converts Promtail's file to the configuration language. It reads as strictly as Promtail does. An error says that
-/// the file is wrong, or that what is collected or where it goes would change; a warning, that something has no
-/// equivalent but little depends on it.
-/// </summary>
+/// <summary>Converts a Promtail file to Alloy syntax, and is as strict as Promtail. An error means that the file is
+/// invalid, or that the conversion would change what is collected or where it is sent. A warning means that a minor
+/// setting has no equivalent.</summary>
 public static class PromtailConverter
 {
-    /// <summary>Most diagnostics of a file: nobody reads more of them at once.</summary>
+    /// <summary>The maximum number of diagnostics for a file. Nobody reads more at once.</summary>
     public const int DiagnosticsMax = 200;
 
     /// <summary>Converts a file.</summary>
     /// <param name="file">The file as its operator wrote it; places in diagnostics refer to it.</param>
     /// <param name="environment">Reads a variable; null when it is not set.</param>
-    /// <param name="expands">As <c>-config.expand-env</c>. Without it <c>${…}</c> is left alone, unless it stands in a
-    /// client's address: then the file is meant for that flag.</param>
-    /// <param name="diagnostics">Gets errors and warnings. With an error the result is not the same as the file: refuse
-    /// it, unless the operator says otherwise.</param>
-    /// <param name="flags">What the command line says besides the file.</param>
+    /// <param name="expands">Whether variables are expanded, as with <c>-config.expand-env</c>. If false, <c>${…}</c>
+    /// is left alone, unless a client's URL contains it, which shows that the file is meant for that flag.</param>
+    /// <param name="diagnostics">Receives errors and warnings. After an error the result is not equivalent to the file,
+    /// so reject it unless the operator overrides that.</param>
+    /// <param name="flags">Promtail's command-line flags, which supplement the file.</param>
     /// <returns>Null when the file cannot be read at all.</returns>
     public static PromtailConversion? Convert(
         SourceFile file, Func<string, string?> environment, bool expands, DiagnosticBag diagnostics,
@@ -30,8 +28,8 @@ public static class PromtailConverter
         var found = new DiagnosticBag();
         var conversion = ConvertInto(
             file, environment, expands || IsMeantToBeExpanded(file, found), flags ?? PromtailFlags.None, found);
-        // What stands behind an anchor is read once for each of its aliases. Errors go before warnings, so that none is
-        // cut off by them.
+        // An anchored value is read once per alias, so remove duplicates. Errors come first, so that the limit cuts
+        // warnings instead.
         diagnostics.AddRange(found.Items.Distinct().OrderByDescending(item => item.Severity).Take(DiagnosticsMax));
         return conversion;
     }

@@ -3,19 +3,21 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Tells a file of Promtail from one of the configuration language.</summary>
+/// <summary>Distinguishes a Promtail file from a file in Alloy syntax.</summary>
 public static partial class PromtailFile
 {
     private static readonly string[] Extensions = [".yaml", ".yml"];
 
-    /// <summary>Where no line tells, the name of the file does.</summary>
+    /// <summary>Whether the file is probably a Promtail file. If no line decides that, the file's extension
+    /// does.</summary>
     public static bool IsLikely(SourceFile file) =>
         IsYaml(file) ?? Extensions.Contains(Path.GetExtension(file.Name), StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Whether it is certainly not of Promtail.</summary>
+    /// <summary>Whether the file is certainly in Alloy syntax.</summary>
     public static bool IsOfAlloy(SourceFile file) => IsYaml(file) == false;
 
-    /// <summary>By the first line that says something: <c>key:</c> is YAML, <c>name "label" {</c> is not.</summary>
+    /// <summary>Decides by the first significant line: <c>key:</c> is YAML, and <c>name "label" {</c> is not. Null if
+    /// no line decides.</summary>
     private static bool? IsYaml(SourceFile file)
     {
         foreach (var line in BlockComment().Replace(file.Text, "").AsSpan().EnumerateLines())

@@ -3,11 +3,11 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>What Promtail's command line says besides its file.</summary>
-/// <remarks>As in Promtail <c>-client.url</c> and its like are defaults of the section <c>client</c>; without one they
-/// are a client beside those of the file. Here they also complete a client without an address. The labels go to all
-/// clients, under those of the file. The other flags go before what the file says.</remarks>
-/// <param name="values">By the name of the flag, one of <see cref="Names"/>.</param>
+/// <summary>Promtail's command-line flags, which supplement or override its file.</summary>
+/// <remarks>As in Promtail, <c>-client.url</c> and similar flags are defaults for the <c>client</c> section. Without
+/// that section, they add a client to those of the file. In Weir they also complete a client without a URL. The labels
+/// apply to all clients, but the file's labels win. The other flags override the file.</remarks>
+/// <param name="values">The flags' values by their names, which are among <see cref="Names"/>.</param>
 public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
 {
     private const string Url = "client.url";
@@ -20,7 +20,7 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
     private const string DropLimited = "client.drop-rate-limited-batches";
     private const string LabelsField = "external_labels";
 
-    /// <summary>Flags that replace what the file says.</summary>
+    /// <summary>The flags that override a field of the file.</summary>
     private static readonly (string Flag, string[] Field)[] Overrides =
     [
         ("server.http-listen-address", ["server", "http_listen_address"]),
@@ -57,23 +57,23 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
         (DropLimited, ["drop_rate_limited_batches"]),
     ];
 
-    /// <summary>None was given.</summary>
+    /// <summary>An instance without any flags.</summary>
     public static PromtailFlags None { get; } = new(new Dictionary<string, string>());
 
-    /// <summary>All of them, without dashes.</summary>
+    /// <summary>The names of all supported flags, without leading dashes.</summary>
     public static IReadOnlyList<string> Names { get; } =
         [.. Fields.Concat(Overrides).Select(field => field.Flag), Labels];
 
-    /// <summary>Those that need no value.</summary>
+    /// <summary>The boolean flags, which need no value.</summary>
     public static IReadOnlySet<string> Switches { get; } =
         new HashSet<string> { Stdin, ServerDisable, RateEnabled, RateDrop, Truncate, DropLimited };
 
     public bool IsEmpty => values.Count == 0;
 
-    /// <summary>One that was given; null where there is none.</summary>
+    /// <summary>The name of the alphabetically first flag that was given; null if there is none.</summary>
     public string? First => values.Keys.Order(StringComparer.Ordinal).FirstOrDefault();
 
-    /// <returns>The file as if it held them.</returns>
+    /// <returns>The file with the flags merged into it.</returns>
     internal YamlMap ApplyTo(YamlMap file)
     {
         if (IsEmpty) return file;
@@ -121,7 +121,7 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
         return client;
     }
 
-    /// <param name="replaces">Also a value that is there.</param>
+    /// <param name="replaces">Whether an existing value is replaced.</param>
     /// <returns>The map with a value at the end of the path.</returns>
     private static YamlMap With(
         YamlMap map, ReadOnlySpan<string> path, string flag, string value, bool replaces = false)
@@ -144,7 +144,7 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
 
     private static YamlScalar Text(string text, string flag) => new(PlaceOf(flag), text, IsPlain: false);
 
-    /// <summary>Errors show the flag's name: its value may hold a password.</summary>
+    /// <summary>Returns a location that shows only the flag's name, because its value may contain a password.</summary>
     private static SourcePlace PlaceOf(string flag) =>
         new(new SourceFile("command line", $"--{flag}"), 0, flag.Length + 2);
 }

@@ -8,22 +8,21 @@ using YamlDotNet.Core.Events;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>
-/// Reads the documents of a YAML text. Aliases and merge keys are followed; text, depth and number of values are
-/// bounded, aliases counted as if they were written out.
-/// </summary>
+/// <summary>Reads the documents of a YAML text, and follows aliases and merge keys. The length, depth and number of
+/// values are limited, with aliases counted as if they were expanded.</summary>
 /// <remarks>The strict YAML of Promtail's configuration, also used for rule files and pipeline tests: scalars stay text
 /// with their place in the file, and a duplicate key is an error. Compare <see cref="AlloyYaml"/>.</remarks>
 internal sealed partial class PromtailYaml
 {
-    /// <summary>Longest text, in UTF-16 units: a hundred times the largest configuration seen.</summary>
+    /// <summary>The maximum length of the text, in UTF-16 units: a hundred times the largest known
+    /// configuration.</summary>
     public const int LengthMax = 4 * 1024 * 1024;
 
-    /// <summary>Most lists and maps inside each other; Promtail's own language needs 12, and <c>match</c> two more
-    /// for each of its levels.</summary>
+    /// <summary>The maximum nesting of lists and maps. Promtail's own schema needs 12 levels, and each nested
+    /// <c>match</c> two more.</summary>
     public const int DepthMax = 64;
 
-    /// <summary>Most values, keys included, once all aliases are followed.</summary>
+    /// <summary>The maximum number of values, including keys, after expanding aliases.</summary>
     public const int NodesMax = 200_000;
 
     private readonly ExpandedText _text;
@@ -39,7 +38,7 @@ internal sealed partial class PromtailYaml
     }
 
     /// <summary>Reads the first document.</summary>
-    /// <returns>Null when it cannot be read; the reason has been reported.</returns>
+    /// <returns>Null if the document cannot be read. The reason has been reported.</returns>
     public static YamlNode? Read(ExpandedText text, DiagnosticBag diagnostics) =>
         Read(text, diagnostics, document => document.ReadFirst());
 
@@ -237,7 +236,7 @@ internal sealed partial class PromtailYaml
         return _text.PlaceOf((int)node.Start.Index, (int)end.Index);
     }
 
-    // On some broken texts the library ends in a fault of its own instead of an error of the text.
+    // On some broken texts, YamlDotNet throws InvalidOperationException instead of a YamlException.
     private sealed class GuardedParser(IParser parser) : IParser
     {
         public ParsingEvent? Current => parser.Current;

@@ -21,7 +21,7 @@ internal static class RelabelFields
         },
     ];
 
-    /// <summary>A rule that sets a label to a text.</summary>
+    /// <summary>Adds a rule that sets a label to a constant.</summary>
     public static void AddConstant(AlloyBlock parent, string label, string value)
     {
         var rule = parent.Add("rule");

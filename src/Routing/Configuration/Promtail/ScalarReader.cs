@@ -6,20 +6,21 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Reads texts of a YAML file as its fields mean them.</summary>
+/// <summary>Parses YAML scalars according to the type of their field.</summary>
 internal static partial class ScalarReader
 {
     // 21 octal digits are 63 bits.
     private const int OctalDigitsMax = 22;
 
-    // 1 ms: a bare number below it is meant in seconds.
+    // 1 ms. A duration without a unit below this many nanoseconds is taken as seconds.
     private const long NanosecondsMin = 1_000_000;
 
-    /// <summary>Reads a text.</summary>
-    /// <param name="field">What it is to be.</param>
-    /// <param name="text">As the file has it.</param>
-    /// <param name="expression">The value in the configuration language; empty when false is returned.</param>
-    /// <param name="canonical">The same for all spellings of a value; empty when false is returned.</param>
+    /// <summary>Parses a scalar, and converts it to an Alloy expression.</summary>
+    /// <param name="field">The field, which determines the expected type.</param>
+    /// <param name="text">The scalar's text in the file.</param>
+    /// <param name="expression">The value in Alloy syntax. Only valid if true is returned.</param>
+    /// <param name="canonical">A normalised form that is the same for all spellings of the value. Only valid if true is
+    /// returned.</param>
     /// <param name="problem">What is wrong; empty when true is returned. It never quotes the text.</param>
     public static bool TryRead(Field field, string text, out string expression, out string canonical,
         out string problem)
@@ -63,7 +64,7 @@ internal static partial class ScalarReader
         return problem.Length == 0;
     }
 
-    /// <summary>The words that YAML 1.1 knows; null for others.</summary>
+    /// <summary>Parses the boolean words of YAML 1.1. Returns null for any other text.</summary>
     public static bool? Flag(string text) => text switch
     {
         "true" or "True" or "TRUE" or "yes" or "Yes" or "YES" or "y" or "Y" or "on" or "On" or "ON" => true,
@@ -71,7 +72,7 @@ internal static partial class ScalarReader
         _ => null,
     };
 
-    /// <summary>The further spellings that Promtail accepts in stages.</summary>
+    /// <summary>Parses the additional boolean spellings that Promtail accepts in stages.</summary>
     private static bool? ShortFlag(string text) => text switch
     {
         "1" or "t" or "T" => true,
@@ -79,12 +80,12 @@ internal static partial class ScalarReader
         _ => null,
     };
 
-    /// <summary>The letters by which <c>kilobytes</c> is longer than <c>kb</c>.</summary>
+    /// <summary>Matches the letters whose removal shortens a unit such as <c>kilobytes</c> to <c>kb</c>.</summary>
     [GeneratedRegex("ilo|ega|iga|era|ytes?$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex SpelledUnit();
 
-    /// <summary>Decimal, with underscores as YAML 1.1 allows, hexadecimal, octal (<c>010</c>, <c>0o10</c>) or binary;
-    /// null for others.</summary>
+    /// <summary>Parses a YAML 1.1 integer: decimal, hexadecimal, octal (<c>010</c>, <c>0o10</c>) or binary, with
+    /// optional underscores. Returns null for any other text.</summary>
     public static long? Integer(string text)
     {
         var digits = text.Replace("_", "", StringComparison.Ordinal);
@@ -103,14 +104,14 @@ internal static partial class ScalarReader
     private static long? Whole(ReadOnlySpan<char> digits, NumberStyles style) =>
         long.TryParse(digits, style, CultureInfo.InvariantCulture, out var value) ? value : null;
 
-    /// <summary>Null for others, also for what is no finite number.</summary>
+    /// <summary>Parses a finite number with a magnitude below 1e15. Returns null for any other text.</summary>
     public static double? Number(string text) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
             && double.IsFinite(value) && Math.Abs(value) < 1e15
             ? value : null;
 
-    /// <summary>Whether a duration has no unit and is meant in seconds: Promtail takes it for nanoseconds, which nobody
-    /// writes unless there are many of them.</summary>
+    /// <summary>Whether a duration has no unit and is meant in seconds. Promtail reads such a number as nanoseconds,
+    /// which is only plausible if it is large.</summary>
     public static bool IsBareDuration(FieldKind kind, string text) => kind switch
     {
         FieldKind.Duration => Integer(text) is > 0 and < NanosecondsMin,

@@ -5,17 +5,17 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Copies fields into blocks by their descriptions.</summary>
+/// <summary>Converts the section's fields to attributes and blocks, according to their descriptions.</summary>
 internal sealed partial class Section
 {
-    /// <summary>Copies what the fields describe, and finishes the section.</summary>
+    /// <summary>Converts the given fields, and then reports all unknown fields of the section.</summary>
     public void CopyAll(IReadOnlyList<Field> fields, AlloyBlock block)
     {
         Copy(fields, block);
         Finish();
     }
 
-    /// <summary>Copies what the fields describe.</summary>
+    /// <summary>Converts the given fields into attributes and nested blocks of a block.</summary>
     public void Copy(IReadOnlyList<Field> fields, AlloyBlock block)
     {
         block.Origin ??= this;
@@ -76,7 +76,7 @@ internal sealed partial class Section
         if (!inner.IsEmpty || field.Kind == FieldKind.Blocks) block.Add(inner);
     }
 
-    // Null when nothing is to be written: it is wrong and reported, or the default anyway.
+    // Returns null if there is nothing to write: the value is the default, or is invalid and has been reported.
     private string? Expression(Field field, YamlEntry entry)
     {
         switch (field.Kind)
@@ -108,7 +108,7 @@ internal sealed partial class Section
         return canonical == omitted ? null : expression;
     }
 
-    /// <summary>The texts of a map by their names, or null when it is absent or wrong, which is reported.</summary>
+    /// <summary>Reads a map of strings. Null if the field is absent, or is invalid and has been reported.</summary>
     public IReadOnlyList<(string Key, string Text)>? Pairs(string field, bool areLabels)
     {
         if (Find(field) is not { } entry) return null;
@@ -120,9 +120,8 @@ internal sealed partial class Section
         return PairsOf(pairs, PathOf(field), areLabels);
     }
 
-    /// <summary>The texts of the section itself by their names, which are labels; nothing in it is unknown
-    /// then.</summary>
-    /// <param name="isStrict">Promtail accepts only the label names that Loki accepts.</param>
+    /// <summary>Reads the section itself as a map of label names to strings. All its keys count as known.</summary>
+    /// <param name="isStrict">Whether an invalid label name is an error instead of a warning.</param>
     public IReadOnlyList<(string Key, string? Text)> OwnPairs(bool isStrict)
     {
         var pairs = new List<(string, string?)>();
@@ -136,7 +135,7 @@ internal sealed partial class Section
         return pairs;
     }
 
-    /// <summary>The fields of the section as sections of their own; nothing in it is unknown then.</summary>
+    /// <summary>Reads each field of the section as a nested section. All its keys count as known.</summary>
     public IEnumerable<(string Key, Section Section)> OwnSections()
     {
         foreach (var entry in map.Entries)
@@ -167,7 +166,7 @@ internal sealed partial class Section
             "use letters, digits and underscores, and do not start with a digit"));
     }
 
-    /// <summary>The texts of a list, or one text; null with a report when it is neither.</summary>
+    /// <summary>Reads a list of strings or a single string. Otherwise reports an error and returns null.</summary>
     public IReadOnlyList<string>? TextsOf(YamlNode node, string field)
     {
         if (node is YamlScalar one) return [one.Text];

@@ -4,21 +4,18 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>A map of Promtail's file that is being read. What nobody asked for when it is finished is
-/// unknown.</summary>
-/// <param name="map">Its fields.</param>
-/// <param name="name">As errors call it.</param>
-/// <param name="place">Where it begins: the name of the field that holds it.</param>
-/// <param name="diagnostics">Gets the mistakes.</param>
-/// <param name="isLoose">Promtail ignores the case of its fields, and fields that it does not know: so it is with
-/// stages.</param>
+/// <summary>Reads one map of a Promtail file. <see cref="Finish"/> reports the fields that were never read.</summary>
+/// <param name="name">The section's name in error messages.</param>
+/// <param name="place">The location of the key that introduces the section.</param>
+/// <param name="diagnostics">Receives the errors.</param>
+/// <param name="isLoose">Whether Promtail ignores unknown fields and the case of names here, as in stages.</param>
 internal sealed partial class Section(
     YamlMap map, string name, SourcePlace place, DiagnosticBag diagnostics, bool isLoose = false)
 {
-    // Sections inside it are called by their own names: all know where they belong.
+    // Error messages name the sections of a job without this prefix.
     private const string Job = "scrape_configs";
 
-    /// <summary>The code of what the result does not have: it is named there too.</summary>
+    /// <summary>The code of diagnostics about unconverted settings, which the result's header also lists.</summary>
     public const string LeftOut = "left-out";
 
     private readonly List<string> _known = [];
@@ -27,18 +24,17 @@ internal sealed partial class Section(
 
     public SourcePlace Place => place;
 
-    /// <summary>What it holds.</summary>
     public YamlMap Map => map;
 
     public DiagnosticBag Diagnostics => diagnostics;
 
     private StringComparison Comparison => isLoose ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
 
-    /// <summary>The same without some of its fields; nobody has asked for any yet.</summary>
+    /// <summary>Returns a fresh copy of the section without the given fields.</summary>
     public Section Without(IReadOnlyCollection<YamlEntry> fields) =>
         new(map with { Entries = [.. map.Entries.Except(fields)] }, name, place, diagnostics, isLoose);
 
-    /// <summary>A field that has a value, or null.</summary>
+    /// <summary>Marks a field as known, and returns it. Null if it is absent or has no value.</summary>
     public YamlEntry? Find(string field)
     {
         _known.Add(field);
@@ -48,10 +44,10 @@ internal sealed partial class Section(
         return null;
     }
 
-    /// <summary>A field's text; null when it is absent, or a list or map, which is reported.</summary>
+    /// <summary>Returns a field's text. Null if it is absent, or is a list or map, which is reported.</summary>
     public string? Text(string field) => Find(field) is { } entry ? TextOf(entry.Value, field) : null;
 
-    /// <summary>A field's text; its absence is reported.</summary>
+    /// <summary>Returns a field's text, and reports an error if it is absent or empty.</summary>
     public string? RequiredText(string field)
     {
         var text = Text(field);
@@ -67,7 +63,8 @@ internal sealed partial class Section(
         return flag;
     }
 
-    /// <summary>A field's value in one spelling for all; null when it is absent, or wrong, which is reported.</summary>
+    /// <summary>Returns a field's normalised value. Null if it is absent, or is invalid and has been
+    /// reported.</summary>
     public string? Canonical(Field field)
     {
         if (Find(field.Name) is not { } entry || TextOf(entry.Value, field.Name) is not { } text) return null;
@@ -77,10 +74,10 @@ internal sealed partial class Section(
         return null;
     }
 
-    /// <summary>A field that holds a map, read with the same strictness; null when it is absent or no map.</summary>
+    /// <summary>Returns a nested section with the same strictness. Null if the field is absent or not a map.</summary>
     public Section? Sub(string field) => Find(field) is { } entry ? Sub(entry.Value, field, entry.Key.Place) : null;
 
-    /// <summary>The maps of a list.</summary>
+    /// <summary>Returns a section for each map in a list field.</summary>
     public IReadOnlyList<Section> Subs(string field)
     {
         if (Find(field) is not { } entry) return [];
@@ -90,7 +87,7 @@ internal sealed partial class Section(
         return [];
     }
 
-    /// <summary>The elements of a list, whatever they are.</summary>
+    /// <summary>Returns the elements of a list field, of any type.</summary>
     public IReadOnlyList<YamlNode> Items(string field)
     {
         if (Find(field) is not { } entry) return [];
@@ -99,13 +96,13 @@ internal sealed partial class Section(
         return [];
     }
 
-    /// <summary>The fields that nobody has asked for are reported.</summary>
+    /// <summary>Reports every field that was never read as unknown.</summary>
     public void Finish()
     {
         foreach (var entry in map.Entries)
         {
             if (_known.Exists(field => string.Equals(field, entry.Key.Text, Comparison))) continue;
-            if (diagnostics.Items.Count > PromtailConverter.DiagnosticsMax) return; // no more of them are shown
+            if (diagnostics.Items.Count > PromtailConverter.DiagnosticsMax) return; // no more would be shown
             // After a known field, the rest is its value, perhaps a password.
             var key = entry.Key.Text.Split(':', ' ') is [var first, _, ..] && _known.Contains(first)
                 ? $"{first}…" : entry.Key.Text;
@@ -133,7 +130,7 @@ internal sealed partial class Section(
 
     private string PathOf(string field) => name.Length == 0 || name == Job ? field : $"{name}.{field}";
 
-    /// <summary>A text, or null with a report.</summary>
+    /// <summary>Returns a scalar's text. For a list or map, reports an error and returns null.</summary>
     private string? TextOf(YamlNode node, string field)
     {
         if (node is YamlScalar scalar) return scalar.Text;

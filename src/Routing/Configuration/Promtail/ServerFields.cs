@@ -5,7 +5,7 @@ namespace Weir.Routing.Configuration.Promtail;
 /// <summary>The fields of Promtail's own server, and of those that its sources open.</summary>
 internal static class ServerFields
 {
-    // Promtail serves nothing over gRPC that a user could call, so what configures that is no loss.
+    // Promtail serves nothing over gRPC that a user could call, so its gRPC settings can be dropped.
     private static readonly IReadOnlyList<Field> Grpc =
     [
         .. new[]
@@ -22,7 +22,7 @@ internal static class ServerFields
 
     private const string AdminHint = "the listener is set by --server.http.listen-addr and the block http { … }";
 
-    /// <summary>Of every server: fields that change nothing that is collected.</summary>
+    /// <summary>Fields of every server that have no effect on what is collected.</summary>
     public static readonly IReadOnlyList<Field> WithoutEffect =
     [
         .. Grpc,
@@ -42,7 +42,7 @@ internal static class ServerFields
         },
     ];
 
-    /// <summary>Of Promtail's own server, those that are handled by name excepted.</summary>
+    /// <summary>The fields of Promtail's own server, other than those that the converter reads by name.</summary>
     public static readonly IReadOnlyList<Field> Main =
     [
         new("disable", Missed) { Hint = AdminHint, Default = "false" },

@@ -2,18 +2,19 @@ using System.Text;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>A shell's pattern (<c>*</c>, <c>?</c>, <c>[a-z]</c>, <c>\</c>) in time proportional to pattern times
-/// text.</summary>
+/// <summary>A shell pattern (<c>*</c>, <c>?</c>, <c>[a-z]</c>, <c>\</c>). Matching takes time proportional to the
+/// pattern's length times the text's.</summary>
 internal sealed class ShellPattern
 {
-    /// <summary>Longest pattern, in UTF-16 units.</summary>
+    /// <summary>The maximum length of a pattern, in UTF-16 units.</summary>
     public const int LengthMax = 1_000;
 
     private readonly List<Step> _steps;
 
     private ShellPattern(List<Step> steps) => _steps = steps;
 
-    /// <summary>Null when a bracket is not closed, or nothing stands behind the last backslash.</summary>
+    /// <summary>Parses a pattern. Returns null if a bracket is not closed, or the pattern ends in a
+    /// backslash.</summary>
     public static ShellPattern? Parse(string pattern)
     {
         var steps = new List<Step>();
@@ -38,7 +39,8 @@ internal sealed class ShellPattern
         return new ShellPattern(steps);
     }
 
-    /// <summary>UTF-16 units that the pattern matches at the beginning or end of a text; 0 for none.</summary>
+    /// <summary>Returns the length of the match at the beginning or end of a text, in UTF-16 units; 0 if there is
+    /// none.</summary>
     public int MatchLength(string text, bool atEnd, bool isLongest)
     {
         Rune[] runes = [.. text.EnumerateRunes()];

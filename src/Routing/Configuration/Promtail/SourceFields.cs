@@ -2,7 +2,7 @@ using static Weir.Routing.Configuration.Promtail.FieldKind;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>The fields of what a scrape configuration reads from, files and containers excepted.</summary>
+/// <summary>The fields of the sources in a scrape config, other than files and containers.</summary>
 internal static class SourceFields
 {
     private static readonly Field Incoming = new("use_incoming_timestamp", Flag) { Default = "false" };
@@ -30,7 +30,7 @@ internal static class SourceFields
         .. ServerFields.WithoutEffect,
     ];
 
-    /// <summary>The server of a source, with <c>graceful_shutdown_timeout</c> beside it.</summary>
+    /// <summary>The <c>server</c> section of a source, which becomes its <c>http</c> block.</summary>
     private static readonly Field Server = new("server", Block, "http") { Fields = Http, IsImplied = true };
 
     public static readonly IReadOnlyList<Field> Journal =

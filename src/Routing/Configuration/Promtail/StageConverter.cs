@@ -16,7 +16,7 @@ internal static class StageConverter
     private const string Metadata = "structured_metadata";
     private const string FormerMetadata = "non_indexed_labels";
 
-    // They may have no fields at all, and are then often written without a body.
+    // These stages need no fields, and are often written without a body.
     private static readonly HashSet<string> Bodiless =
         ["docker", "cri", "decolorize", "eventlogmessage", "pack", "sampling"];
 
@@ -40,7 +40,7 @@ internal static class StageConverter
     /// <summary>Adds the blocks of a list of stages.</summary>
     /// <param name="stages">The elements of <c>pipeline_stages</c> or <c>match.stages</c>.</param>
     /// <param name="parent">The <c>loki.process</c> or <c>stage.match</c>.</param>
-    /// <param name="diagnostics">Gets the mistakes.</param>
+    /// <param name="diagnostics">Receives the errors.</param>
     public static void Convert(IReadOnlyList<YamlNode> stages, AlloyBlock parent, DiagnosticBag diagnostics)
     {
         foreach (var stage in stages) Convert(stage, parent, diagnostics);
@@ -141,7 +141,7 @@ internal static class StageConverter
         }
     }
 
-    /// <summary>Promtail takes an empty or zero value for a condition, and Alloy takes it for none.</summary>
+    /// <summary>Converts empty or zero conditions, which Promtail applies and Alloy treats as unset.</summary>
     private static void ConvertEmptyConditions(Section drop, AlloyBlock block)
     {
         if (block.Has("value") && block.Has("expression"))
@@ -158,7 +158,8 @@ internal static class StageConverter
 
     private static bool HasEmptySource(Section drop) => drop.Find("source")?.Value is YamlScalar { Text: "" };
 
-    /// <summary>Finds the mistakes that Promtail meets only at each line, which it then passes on unchanged.</summary>
+    /// <summary>Finds mistakes that make a stage do nothing in Promtail: it fails on each line, and passes the line on
+    /// unchanged.</summary>
     private static (string Cause, string Hint)? FindIdleCause(string name, Section section, AlloyBlock block)
     {
         switch (name)
@@ -198,7 +199,7 @@ internal static class StageConverter
         block.Set("values", Literal.TextMap(set.Select(pair => (pair.Key, pair.Text!))));
     }
 
-    // A list of names; a map is accepted for the sake of those who write it like the stage "labels".
+    // The body is a list of names. A map is accepted too, because people write it like the "labels" stage.
     private static void ConvertLabelChoice(
         string name, YamlScalar key, YamlNode body, AlloyBlock parent, DiagnosticBag diagnostics)
     {

@@ -2,12 +2,12 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>What the rest of the file says about all its scrape configurations.</summary>
-/// <param name="File">The configuration that is being written.</param>
-/// <param name="Diagnostics">Gets the mistakes.</param>
-/// <param name="ForwardTo">Where entries go when a job has done with them: a list of receivers.</param>
-/// <param name="PositionsFile">Promtail's own positions, taken over once.</param>
-/// <param name="SyncPeriod">How often files are looked for; null for the default.</param>
+/// <summary>The settings of a Promtail file that apply to all its scrape configs.</summary>
+/// <param name="File">The Alloy configuration that is being generated.</param>
+/// <param name="Diagnostics">Receives the errors.</param>
+/// <param name="ForwardTo">The expression for the list of receivers to which each job sends its entries.</param>
+/// <param name="PositionsFile">The path of Promtail's positions file, which Weir imports once.</param>
+/// <param name="SyncPeriod">The expression for how often new files are searched for; null for the default.</param>
 /// <param name="FileWatch">The block <c>file_watch</c>; empty for the defaults.</param>
 internal sealed record Surroundings(AlloyFile File, DiagnosticBag Diagnostics, string ForwardTo, string PositionsFile,
     string? SyncPeriod, AlloyBlock FileWatch);

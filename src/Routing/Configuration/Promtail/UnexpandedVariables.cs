@@ -11,10 +11,10 @@ internal static partial class UnexpandedVariables
     private const string Hint =
         "Promtail expands variables with -config.expand-env=true, Weir with --config.expand-env";
 
-    // There a $ has a meaning of its own.
+    // In these sections, $ has its own meaning.
     private static readonly HashSet<string> Exempt = ["relabel_configs", "pipeline_stages"];
 
-    /// <returns>A client's address that holds a variable; null when there is none.</returns>
+    /// <returns>The location of a client's URL that contains a variable; null if there is none.</returns>
     public static SourcePlace? InAddress(YamlMap root) => root.Entries
         .Where(entry => entry.Key.Text is "client" or "clients")
         .SelectMany(entry => entry.Value is YamlList list ? list.Items : [entry.Value])

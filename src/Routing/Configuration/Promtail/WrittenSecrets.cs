@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Tells a credential that is written in a Promtail file from one that a variable supplies.</summary>
+/// <summary>Distinguishes a credential that is written in a Promtail file from one that a variable supplies.</summary>
 internal static partial class WrittenSecrets
 {
     // Stands for the value of a variable. YAML does not allow this character.

@@ -5,13 +5,12 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Promtail;
 
 /// <summary>A value of a YAML document, with its place in the file as the operator wrote it.</summary>
-/// <param name="Place">Of an alias: where the anchor stands.</param>
+/// <param name="Place">The value's location. For an alias, this is the location of the anchored value.</param>
 internal abstract record YamlNode(SourcePlace Place);
 
-/// <summary>One text, as written; what it means is up to the field that holds it.</summary>
-/// <param name="Place">The text.</param>
-/// <param name="Text">Without quotes and escapes.</param>
-/// <param name="IsPlain">Not quoted, so that <c>null</c> or nothing at all means that there is no value.</param>
+/// <summary>A scalar, kept as text. The field that contains it determines its type.</summary>
+/// <param name="Text">The text, without quotes and with escapes decoded.</param>
+/// <param name="IsPlain">Whether the scalar is unquoted, so that <c>null</c> or an empty text means no value.</param>
 internal sealed record YamlScalar(SourcePlace Place, string Text, bool IsPlain) : YamlNode(Place)
 {
     public YamlGap Gap { get; init; }

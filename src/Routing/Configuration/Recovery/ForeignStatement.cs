@@ -4,25 +4,26 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Recovery;
 
-/// <summary>What is done about a statement that real configurations carry and the language does not have.</summary>
+/// <summary>How to handle a statement that occurs in real configurations, but is not valid in Alloy.</summary>
 internal enum ForeignVerdict
 {
-    /// <summary>Left out with a warning: nothing of what it asks for is lost.</summary>
+    /// <summary>The statement is dropped with a warning, because nothing depends on it.</summary>
     Ignored,
 
-    /// <summary>Taken under its right name, with a warning.</summary>
+    /// <summary>The statement is accepted under its correct name, with a warning.</summary>
     Renamed,
 
-    /// <summary>An error: what it means depends on more than itself.</summary>
+    /// <summary>The statement is an error, because it cannot be translated on its own.</summary>
     Refused,
 }
 
-/// <summary>A statement that belongs elsewhere: to Promtail, to another block, to another name.</summary>
-/// <param name="Block">Name of the block that it stands in; empty for the top level.</param>
-/// <param name="Name">Its name; <c>*</c> for every one that the block does not have.</param>
-/// <param name="Verdict">What is done about it.</param>
-/// <param name="Message">What is wrong with it.</param>
-/// <param name="Hint">What to write instead; for one that is renamed, the new name.</param>
+/// <summary>A known misplaced statement: a Promtail setting, an argument of another block, or one with a wrong
+/// name.</summary>
+/// <param name="Block">The name of the enclosing block; empty for the top level.</param>
+/// <param name="Name">The statement's name; <c>*</c> for any name that the block does not have.</param>
+/// <param name="Verdict">How the statement is handled.</param>
+/// <param name="Message">The error text, which follows the statement's name.</param>
+/// <param name="Hint">What to write instead. For a renamed statement, this is the new name.</param>
 internal sealed record ForeignStatement(
     string Block, string Name, ForeignVerdict Verdict, string Message, string Hint)
 {
@@ -37,7 +38,7 @@ internal sealed record ForeignStatement(
     private const string InEndpoint = "belongs to an endpoint";
     private const string StagesOfMatch = "is not needed: put the stages directly in stage.match";
 
-    /// <summary>All of them.</summary>
+    /// <summary>All known misplaced statements.</summary>
     public static IReadOnlyList<ForeignStatement> All { get; } =
     [
         new("", "clients", ForeignVerdict.Refused, Promtail, Convert),
@@ -98,12 +99,12 @@ internal sealed record ForeignStatement(
             "put names in values: values = {NAME = \"SOURCE\"}"),
     ];
 
-    /// <returns>Null for a statement that nothing is known against.</returns>
+    /// <returns>Null if the statement is not a known mistake.</returns>
     public static ForeignStatement? Find(string block, StatementSyntax statement) => All.FirstOrDefault(known =>
         known.Block == block
         && (known.Name == statement.Name || (known.Name == Any && !IsKnown(statement))));
 
-    // Of the blocks with a "*"; a name close to one of these is a typing mistake, which is reported as such.
+    // Checks the arguments of the blocks with a "*" entry. A similar name is a typo, and is reported as one.
     private static bool IsKnown(StatementSyntax statement) => statement is not AttributeSyntax
         || Suggestion.Closest(statement.Name, ["values", "source_type", "regex", "keep_differing_labels"]) is not null;
 }

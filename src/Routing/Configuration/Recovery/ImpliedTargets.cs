@@ -6,10 +6,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Recovery;
 
-/// <summary>
-/// A <c>loki.source.docker</c> without <c>targets</c>: where nothing else discovers containers, all of its engine are
-/// meant, with the labels that such files expect.
-/// </summary>
+/// <summary>Completes a <c>loki.source.docker</c> that has no <c>targets</c>. If nothing else discovers containers, it
+/// reads all containers of its engine, with the labels that such configurations expect.</summary>
 internal static class ImpliedTargets
 {
     public const string Source = "loki.source.docker";
@@ -63,10 +61,11 @@ internal static class ImpliedTargets
     private const string Arguments =
         "targets = discovery.relabel.NAME.output\nrelabel_rules = loki.relabel.NAME.rules\n";
 
-    /// <param name="source">Has a label and no targets.</param>
-    /// <param name="isDiscovered">Something discovers containers: then it is likely meant, but not certain.</param>
-    /// <param name="diagnostics">Gets a warning or an error.</param>
-    /// <param name="siblings">Gets the components that are implied.</param>
+    /// <param name="source">A source with a label and without targets.</param>
+    /// <param name="isDiscovered">Whether the configuration has a <c>discovery.docker</c>. Its targets are then
+    /// probably meant, but that is not certain, so this is an error.</param>
+    /// <param name="diagnostics">Receives a warning or an error.</param>
+    /// <param name="siblings">Receives the implied components.</param>
     /// <returns>The source with targets.</returns>
     public static BlockSyntax Complete(
         BlockSyntax source, bool isDiscovered, DiagnosticBag diagnostics, List<StatementSyntax> siblings)

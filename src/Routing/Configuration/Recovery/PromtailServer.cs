@@ -4,8 +4,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Recovery;
 
-/// <summary>A <c>server</c> block, as Promtail and Grafana's agent have it: left out, and what does the work of each of
-/// its fields is named.</summary>
+/// <summary>Handles a <c>server</c> block as Promtail and Grafana Agent have it. The block is dropped, and a warning
+/// names the replacement for each of its fields.</summary>
 internal static class PromtailServer
 {
     private const string Address = "--server.http.listen-addr";
@@ -14,8 +14,8 @@ internal static class PromtailServer
     private const string NoTimeouts = "remove it: Weir's server has no such setting";
     private const string Others = "remove it: Weir has no equivalent";
 
-    /// <summary>By the beginning of a name, the longest first. Of a log's level and format the value is
-    /// kept.</summary>
+    /// <summary>Hints by the prefix of a field's name. The first match applies, and VALUE stands for the field's
+    /// value.</summary>
     private static readonly (string Prefix, string Hint)[] Hints =
     [
         ("log_level", "write logging { level = VALUE }"),
@@ -34,7 +34,7 @@ internal static class PromtailServer
         ("disable", $"remove it: {Address}=127.0.0.1:12345 restricts the server to this host"),
     ];
 
-    /// <summary>One warning of the block, with the address that it names, and one of each other field.</summary>
+    /// <summary>Reports one warning for the block, with its listen address, and one for each other field.</summary>
     public static void Report(BlockSyntax server, DiagnosticBag diagnostics, string code)
     {
         foreach (var (name, value, statement) in FieldsOf(server.Body))
@@ -84,7 +84,7 @@ internal static class PromtailServer
         return Others;
     }
 
-    // The fields of an inner http stand for its own; grpc has the same names for another listener.
+    // The fields of a nested http block count as the server's own. Those of grpc do not: they are for another listener.
     private static IEnumerable<(string Name, string Value, StatementSyntax Statement)> FieldsOf(BodySyntax body)
     {
         foreach (var statement in body.Statements)

@@ -5,20 +5,19 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Recovery;
 
-/// <summary>
-/// Takes what real configurations carry although Alloy refuses it: where what is meant is certain, the statement is
-/// left out, renamed or completed, with a warning; where it is not, it is refused with the right spelling.
-/// </summary>
-/// <remarks>Works on the tree before it is checked, so that everything behind it knows one language.</remarks>
+/// <summary>Handles mistakes that occur in real configurations and that Alloy rejects. If the intent is certain, the
+/// statement is dropped, renamed or completed, with a warning. Otherwise it is rejected with a hint that shows the
+/// correct form.</summary>
+/// <remarks>It rewrites the syntax tree before the checks, so that later steps see only valid Alloy.</remarks>
 internal sealed class SyntaxRecovery(bool discoversDocker, DiagnosticBag diagnostics)
 {
     private const string Code = "foreign-argument";
 
-    // Their bodies hold components, as a file does.
+    // The bodies of these blocks contain components, like a file.
     private static readonly string[] Modules = ["declare", "foreach", "template"];
 
     /// <param name="trees">Files that together are one configuration.</param>
-    /// <param name="diagnostics">Gets what was mended, and what could not be.</param>
+    /// <param name="diagnostics">Receives warnings for the repairs, and errors for what could not be repaired.</param>
     public static IReadOnlyList<SyntaxTree> Recover(IReadOnlyList<SyntaxTree> trees, DiagnosticBag diagnostics)
     {
         var discovers = trees.Any(tree => tree.Body.Blocks.Any(block => block.Name == ImpliedTargets.Discovery));
@@ -68,7 +67,7 @@ internal sealed class SyntaxRecovery(bool discoversDocker, DiagnosticBag diagnos
         kept.Add(block);
     }
 
-    /// <returns>What it becomes; null when it is left out.</returns>
+    /// <returns>The repaired statement; null if it is dropped.</returns>
     private StatementSyntax? Repair(StatementSyntax statement, ForeignStatement foreign)
     {
         var message = $"\"{statement.Name}\" {foreign.Message}";

@@ -5,7 +5,8 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Routing.Configuration.Redaction;
 
-/// <summary>Marks an Alloy text: its statements by their syntax tree, then its comments and broken lines.</summary>
+/// <summary>Marks the secrets in an Alloy text: first in its statements, using the syntax tree, and then in its
+/// comments and broken lines.</summary>
 internal sealed class AlloyRedactor
 {
     /// <summary>Each pass follows values through one more module. After the last, all arguments are hidden.</summary>

@@ -8,8 +8,10 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Redaction;
 
-/// <summary>Marks the inside of Alloy literals: secrets, addresses and embedded documents.</summary>
-/// <param name="nesting">The number of strings around the text; null to hide documents without reading them.</param>
+/// <summary>Marks the secret parts of Alloy literals: whole secrets, and credentials in URLs and embedded
+/// documents.</summary>
+/// <param name="nesting">The number of strings that the text is embedded in; null to hide embedded documents without
+/// parsing them.</param>
 internal sealed partial class AlloyStrings(MarkedText text, int? nesting)
 {
     /// <returns>The value of an attribute; "" unless it is a string literal.</returns>
@@ -33,7 +35,7 @@ internal sealed partial class AlloyStrings(MarkedText text, int? nesting)
     }
 
     /// <summary>Marks an address that is joined from parts, or formatted with them.</summary>
-    /// <param name="isCertain">False if the result can be any text.</param>
+    /// <param name="isCertain">Whether the result is known to be an address. If false, it can be any text.</param>
     /// <returns>The parts that are not literals and lie in a hidden part of the address.</returns>
     public HashSet<ExpressionSyntax> MarkAddress(List<ExpressionSyntax> parts, LiteralSyntax? format, bool isCertain)
     {
@@ -72,7 +74,7 @@ internal sealed partial class AlloyStrings(MarkedText text, int? nesting)
         }
 
         pieces.Add(new Piece(template[from..], format.Offset + from));
-        // Arguments without a simple verb count as a fragment, which is hidden.
+        // Arguments without a simple verb are treated as a URL fragment, which is hidden.
         foreach (var argument in arguments.Skip(used)) pieces.Add(new Piece("#0", 0, argument));
         return pieces;
     }
@@ -101,7 +103,7 @@ internal sealed partial class AlloyStrings(MarkedText text, int? nesting)
             if (hidden[i]) text.Hide(ends[i], ends[i + 1]);
     }
 
-    /// <summary>The literal without its quotes. The closing one can be missing.</summary>
+    /// <summary>Returns the location of a literal without its quotes. The closing quote can be missing.</summary>
     private static SourcePlace GetContent(LiteralSyntax literal)
     {
         var place = literal.Place;

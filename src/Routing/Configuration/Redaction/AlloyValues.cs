@@ -8,7 +8,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Redaction;
 
-/// <summary>Marks an Alloy expression by the kind of the option that gets its value.</summary>
+/// <summary>Marks the secrets in an Alloy expression, according to the kind of the option that receives its
+/// value.</summary>
 /// <param name="module">The label of the surrounding <c>declare</c> block, or "".</param>
 internal sealed partial class AlloyValues(
     AlloyStrings strings, DisplaySchema schema, ParsedLines lines, ValueFlows flows, string module)
@@ -50,7 +51,7 @@ internal sealed partial class AlloyValues(
                 if (access.Target is LiteralSyntax && !scope.IsReadable) strings.Hide(access.Place);
                 break;
             case BinarySyntax or UnarySyntax when !scope.IsReadable:
-                // Any operator but + is the punctuation of a password without quotes.
+                // Any operator other than + is probably punctuation in an unquoted password.
                 if (value is not BinarySyntax { Operator: TokenKind.Plus }) strings.Hide(value.Place);
                 foreach (var operand in value.Children) Mark(operand, Hidden);
                 break;
@@ -60,7 +61,8 @@ internal sealed partial class AlloyValues(
         }
     }
 
-    /// <summary>Marks the value of a module's argument or of a loop by the uses of that variable.</summary>
+    /// <summary>Marks the value of a module argument or loop variable, according to how that variable is
+    /// used.</summary>
     public void MarkVariable(ExpressionSyntax value, string variable, Scope attribute)
     {
         if (value is ArraySyntax list)
@@ -109,7 +111,8 @@ internal sealed partial class AlloyValues(
             return;
         }
 
-        // The name of a variable is often what is wrong. In lower case, it can be the password itself.
+        // Show a variable's name, which is often the mistake. A lower-case one is hidden: it can be the password
+        // itself.
         var isVariable = name == "env" && first is not null
             && (scope.Kind == OptionKind.Url || VariableName().IsMatch(first.Place.Text));
         if (name == "env" && call.Arguments is [IdentifierSyntax bare] && VariableName().IsMatch($"\"{bare.Name}\"")
@@ -124,7 +127,8 @@ internal sealed partial class AlloyValues(
         foreach (var argument in call.Arguments) Mark(argument, isVariable && argument == first ? Plain : inner);
     }
 
-    /// <summary>A part that ends up in the password or the query of an address is secret.</summary>
+    /// <summary>Marks a concatenated or formatted value. A part that ends up in the password or query of a URL is
+    /// secret.</summary>
     private void MarkJoined(List<ExpressionSyntax> parts, LiteralSyntax? format, Scope scope)
     {
         var hidden = strings.MarkAddress(parts, format, isCertain: !scope.IsReadable);

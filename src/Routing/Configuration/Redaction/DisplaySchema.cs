@@ -45,7 +45,7 @@ internal sealed partial class DisplaySchema
         schema.AddRecord("", ModuleBlocks.Foreach, typeof(ForeachOptions));
         foreach (var name in (string[])[ModuleBlocks.Declare, ModuleBlocks.Argument, ModuleBlocks.Foreach])
             schema.Add("", name, OptionKind.Block);
-        // The use of these values decides what they are, and an export can be used in another file.
+        // The kind of these values depends on their use, and an export can be used in another file.
         schema.Add(ModuleBlocks.Argument, "default", OptionKind.Unknown);
         schema.Add(ModuleBlocks.Foreach, "collection", OptionKind.Unknown);
         schema.Add("", ModuleBlocks.Export, OptionKind.Unknown);
@@ -90,10 +90,11 @@ internal sealed partial class DisplaySchema
 
     public bool Has(Scope block, string name) => _kinds.ContainsKey((block.Name, name));
 
-    /// <summary>Whether a key can be shown. A missing sign or a stray comma makes a value part of a key.</summary>
+    /// <summary>Whether a key can be shown. A missing colon or equals sign, or a stray comma, makes a value part of a
+    /// key.</summary>
     public bool IsSafeKey(Scope parent, string key) => Has(key) || (!parent.IsSecret && Key().IsMatch(key));
 
-    /// <param name="isNested">The name introduces a block or a map.</param>
+    /// <param name="isNested">Whether the name introduces a block or a map.</param>
     public Scope Enter(Scope parent, string name, bool isNested)
     {
         // The user names the entries of some maps, such as blackbox modules.

@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Redaction;
 
-/// <summary>A text and the characters that are hidden so far. Rules only add to them, so their order is free.</summary>
+/// <summary>A text with a flag for each character that is hidden. Rules only add flags, so their order does not
+/// matter.</summary>
 internal sealed partial class MarkedText(string text)
 {
     private readonly bool[] _hidden = new bool[text.Length];
@@ -20,7 +21,8 @@ internal sealed partial class MarkedText(string text)
 
     public void MarkUrl(int start, int end) => EmbeddedUrls.MarkTemplate(text[start..end], _hidden.AsSpan(start..end));
 
-    /// <summary>The second net, for text that the schema allows: addresses, private keys and documents in it.</summary>
+    /// <summary>A safety net for text that the schema allows: hides URL credentials, private keys and secrets in
+    /// embedded documents.</summary>
     public void MarkPatterns(int start, int end)
     {
         EmbeddedUrls.Mark(text.AsSpan(start..end), _hidden.AsSpan(start..end));
@@ -48,7 +50,7 @@ internal sealed partial class MarkedText(string text)
         }
     }
 
-    /// <summary>Line ends and indentation always stay, so that no line moves.</summary>
+    /// <summary>Returns the flags. Line endings and indentation are never hidden, so that no line moves.</summary>
     public bool[] Finish()
     {
         var isIndentation = true;
@@ -64,7 +66,7 @@ internal sealed partial class MarkedText(string text)
     [GeneratedRegex(@"BEGIN [A-Z ]*PRIVATE KEY-----(?=[\s\\])")]
     private static partial Regex PrivateKey();
 
-    // In a map of YAML or JSON, or after an escaped line break. "a:80,auth:80" has none.
+    // Matches a key in a YAML or JSON map, or after an escaped line break. "a:80,auth:80" has no key.
     [GeneratedRegex("""(?:[{,]|\\n)[\s\\"']*([\w-]+)(?:\\?["']\s*:\s*|\s*:(?:\s+|(?=\\n)))""")]
     private static partial Regex DocumentKey();
 }

@@ -65,7 +65,7 @@ internal sealed class ParsedLines(SyntaxTree tree)
         var before = text.Text.AsSpan(lineStart..comment.Offset).TrimEnd();
         if (_secretLines.Contains(line) && (before.EndsWith('=') || text.HasHidden(lineStart, comment.Offset)))
         {
-            // It can be the rest of a secret without quotes, or an earlier secret.
+            // The comment can be the rest of an unquoted secret, or an earlier secret that was commented out.
             text.Hide(comment.Offset + (text.Text[comment.Offset] == '#' ? 1 : 2), comment.End);
             return;
         }

@@ -8,7 +8,7 @@ namespace Weir.Routing.Configuration.Redaction;
 /// <see cref="SourceFile.Redacted"/>.</summary>
 internal static class Redactor
 {
-    /// <summary>A text inside more strings than this is hidden whole.</summary>
+    /// <summary>A text that is embedded in more strings than this is hidden completely.</summary>
     private const int NestingMax = 4;
 
     // A node that never shows its configuration never builds the schemas.
@@ -25,7 +25,7 @@ internal static class Redactor
     /// <returns>A flag for each character.</returns>
     public static bool[] FindHidden(SourceFile file) => FindHidden(file.Text, PromtailFile.IsLikely(file));
 
-    /// <param name="nesting">The number of strings around the text.</param>
+    /// <param name="nesting">The number of strings that the text is embedded in.</param>
     /// <returns>A flag for each character.</returns>
     public static bool[] FindHidden(string source, bool isYaml, int nesting = 0)
     {

@@ -3,8 +3,9 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Configuration.Redaction;
 
-/// <summary>Marks the lines that no parser describes. A broken line is readable as long as it sets plain options, and
-/// after that only names from the schema stay. A comment is readable up to a name that takes a secret.</summary>
+/// <summary>Marks the secrets in comments and in lines that do not parse. A broken line is shown as long as it sets
+/// plain options; after that, only names from the schema are shown. A comment is shown up to the name of an option that
+/// takes a secret.</summary>
 /// <remarks>Consecutive lines form blocks by their brackets and indentation, so pass them in file order.</remarks>
 internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schema, bool areComments)
 {
@@ -119,7 +120,8 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
     private Scope Enter(Scope scope, string line, Match name) =>
         schema.Enter(scope, name.Groups["name"].Value, IsNested(line, name));
 
-    /// <summary>A known option with a single value after it has lost its sign.</summary>
+    /// <summary>Whether the name is assigned a value. A known option with a single value after it counts, even without
+    /// a colon or equals sign.</summary>
     private bool IsAssignment(string line, Match name) => name.Groups["sign"].Success
         || (name.Success && schema.Has(name.Groups["name"].Value)
             && SingleValue().IsMatch(line, name.Index + name.Length));
@@ -189,7 +191,7 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
     [GeneratedRegex(@"\G\s*[=:]\s*(?:[|>][+-]?|\[)?\s*$")]
     private static partial Regex ValueBelow();
 
-    /// <summary>Unlike "Note: …" or "see: https://…", it looks like an option or a header.</summary>
+    /// <summary>Matches text that looks like an option or a header, unlike "Note: …" or "see: https://…".</summary>
     [GeneratedRegex("""\G["']?(?:[\w.-]+["']?\s*(?:=|(?:"\w*"\s*)?\{)|\w+-[\w-]+["']?:|[a-z_]+: +(?!http)\S+$)""")]
     private static partial Regex Setting();
 

@@ -7,8 +7,8 @@ using YamlDotNet.Core.Events;
 
 namespace Weir.Routing.Configuration.Redaction;
 
-/// <summary>Marks a YAML text by the spans of its parser. The parser stops at the first error, so a broken text is
-/// parsed one line at a time.</summary>
+/// <summary>Marks the secrets in a YAML text, using the parser's spans. The parser stops at the first error, so a
+/// broken text is parsed one line at a time.</summary>
 internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema)
 {
     // ${NAME} is expanded before Promtail's file is parsed, and is not valid everywhere before that.
@@ -148,7 +148,8 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
         if (!value.IsWhiteSpace()) text.MarkUrl(end - value.TrimStart().Length, start + value.TrimEnd().Length);
     }
 
-    /// <summary>A line without its colon is a valid scalar, or continues the scalar above it.</summary>
+    /// <summary>Marks a scalar line by line, because a setting that lacks its colon parses as a scalar, or continues
+    /// the one above it.</summary>
     private void MarkLines(int start, int end, Scope scope, Scope parent, bool startsLine)
     {
         text.MarkPatterns(start, end);
@@ -182,7 +183,7 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
             var column = end - _yaml.AsSpan(sign..end).TrimStart("# -").Length - lineStart;
             if (last.End <= lineStart || last.End > sign)
             {
-                // The sign and its space have moved the text to the right.
+                // The "# " has moved the commented-out text two columns to the right.
                 var block = _keys.FindLastIndex(key => key.IsNested && key.Column < column - 2);
                 _comments.Mark(lineStart, end, block < 0 ? Scope.Root : _keys[block].Scope);
             }
@@ -197,11 +198,13 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
     [GeneratedRegex(@"\$\{[^{}\s]*\}")]
     private static partial Regex Variable();
 
-    /// <summary>An invisible character or a typographic dash does not turn a key into a secret.</summary>
+    /// <summary>Matches an invisible character or a typographic dash, which must not make a key look like a
+    /// secret.</summary>
     [GeneratedRegex(@"\p{Cf}|^[–—] ")]
     private static partial Regex PastedCharacters();
 
-    /// <summary>The name of a variable is no secret, but its default can be one.</summary>
+    /// <summary>Matches null or a variable without a default. A variable's name is not secret, but its default can
+    /// be.</summary>
     [GeneratedRegex(@"^(?:\$\{\w+\}|null|~)\z")]
     private static partial Regex NoValue();
 

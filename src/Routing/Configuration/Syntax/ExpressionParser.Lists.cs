@@ -5,7 +5,8 @@ namespace Weir.Routing.Configuration.Syntax;
 
 public abstract partial class ExpressionParser
 {
-    /// <summary>The attribute that an object literal is the value of: it may be a block that was given a "=".</summary>
+    /// <summary>The attribute whose value is being parsed. If the value is an object literal, it may be a block that
+    /// was written with "=".</summary>
     private protected sealed record AssignedTo(string Name, SourcePlace AssignPlace, int ValueIndex)
     {
         public string Hint => $"a block is written without \"=\": {Name} {{ … }}";
@@ -49,7 +50,8 @@ public abstract partial class ExpressionParser
         return Checked(new ObjectSyntax(place, fields, height));
     }
 
-    /// <returns>False when it turned out to be the body of a block, which has been parsed to its end.</returns>
+    /// <returns>False if the object turned out to be the body of a block, which has then been parsed to its
+    /// end.</returns>
     private bool ParseFields(
         Token open, List<ObjectFieldSyntax> fields, List<MissingAt> missing, AssignedTo? assigned)
     {
@@ -100,7 +102,7 @@ public abstract partial class ExpressionParser
     private static string Unquoted(ReadOnlySpan<char> text) =>
         (text.Length > 1 && text[^1] == text[0] ? text[1..^1] : text[1..]).ToString();
 
-    // Without any comma it is one mistake, not one a line, and likely a block.
+    // If all commas are missing, that is one mistake, and the object is probably meant as a block.
     private void ReportMissingCommas(int fields, List<MissingAt> missing, AssignedTo? assigned)
     {
         var all = missing.Count > 1 && missing.Count >= fields - 1;
@@ -128,8 +130,8 @@ public abstract partial class ExpressionParser
         End,
     }
 
-    /// <summary>What stands between two elements. End: the closing bracket has been taken, or is missing and
-    /// reported.</summary>
+    /// <summary>Reads the separator after an element. End means that the closing bracket was consumed, or is missing
+    /// and has been reported.</summary>
     private Separator Separate(Token open, TokenKind close, Func<int, bool> startsElement, string hint)
     {
         if (TryTake(TokenKind.Comma)) return Separator.Comma;
@@ -162,7 +164,7 @@ public abstract partial class ExpressionParser
     private bool Unclosed(int ahead) =>
         Peek(ahead).Kind is TokenKind.EndOfFile or TokenKind.Identifier or TokenKind.CloseBrace or TokenKind.Terminator;
 
-    // Something that is neither an element nor a separator: skip to where the list can go on.
+    // After a token that is neither an element nor a separator, skip to where the list can continue.
     private Separator Skip(Token open, TokenKind close, string hint)
     {
         Unexpected($"\",\" or \"{Closing(close)}\"", hint);

@@ -13,8 +13,8 @@ public abstract partial class ExpressionParser : TokenReader
     /// <summary>The attribute whose value is being parsed.</summary>
     private protected AssignedTo? Assigned { get; set; }
 
-    /// <summary>Parses the statements of a block: one may stand where a value belongs, and its mistakes are to
-    /// show.</summary>
+    /// <summary>Parses the statements of a block. It is needed when a block is written in place of a value, so that the
+    /// errors in it are reported too.</summary>
     private protected abstract void ParseStatements(List<StatementSyntax> statements);
 
     private protected ExpressionSyntax ParseExpression() => ParseBinary(1);

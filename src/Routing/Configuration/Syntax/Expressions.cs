@@ -5,17 +5,17 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Syntax;
 
 /// <summary>An expression.</summary>
-/// <param name="place">Its characters.</param>
-/// <param name="height">Levels of expressions in it, itself included; at most <see cref="Parser.NestingMax"/>.</param>
+/// <param name="place">The expression's location.</param>
+/// <param name="height">The height of the expression tree; at most <see cref="Parser.NestingMax"/>.</param>
 public abstract class ExpressionSyntax(SourcePlace place, int height)
 {
-    /// <summary>Its characters.</summary>
+    /// <summary>The expression's location in the file.</summary>
     public SourcePlace Place => place;
 
-    /// <summary>Levels of expressions in it, itself included: what a recursive walk costs in stack.</summary>
+    /// <summary>The height of the expression tree, which is the stack depth of a recursive walk.</summary>
     public int Height => height;
 
-    /// <summary>The expressions directly in it, in file order.</summary>
+    /// <summary>The direct subexpressions, in file order.</summary>
     public virtual IEnumerable<ExpressionSyntax> Children => [];
 }
 
@@ -29,7 +29,6 @@ public sealed class LiteralSyntax(SourcePlace place, Value value) : ExpressionSy
 /// <summary>A name.</summary>
 public sealed class IdentifierSyntax(SourcePlace place, string name) : ExpressionSyntax(place, 1)
 {
-    /// <summary>The name.</summary>
     public string Name => name;
 }
 
@@ -37,7 +36,7 @@ public sealed class IdentifierSyntax(SourcePlace place, string name) : Expressio
 public sealed class ArraySyntax(SourcePlace place, IReadOnlyList<ExpressionSyntax> elements, int height)
     : ExpressionSyntax(place, height)
 {
-    /// <summary>In file order.</summary>
+    /// <summary>The elements, in file order.</summary>
     public IReadOnlyList<ExpressionSyntax> Elements => elements;
 
     /// <inheritdoc/>
@@ -45,16 +44,16 @@ public sealed class ArraySyntax(SourcePlace place, IReadOnlyList<ExpressionSynta
 }
 
 /// <summary>A field of an object literal.</summary>
-/// <param name="Name">Without quotes.</param>
-/// <param name="NamePlace">With quotes, if it has any.</param>
-/// <param name="Value">What stands right of the equals sign.</param>
+/// <param name="Name">The field's name, without quotes.</param>
+/// <param name="NamePlace">The location of the name, including any quotes.</param>
+/// <param name="Value">The expression after the equals sign.</param>
 public sealed record ObjectFieldSyntax(string Name, SourcePlace NamePlace, ExpressionSyntax Value);
 
 /// <summary><c>{a = 1, "b" = 2}</c></summary>
 public sealed class ObjectSyntax(SourcePlace place, IReadOnlyList<ObjectFieldSyntax> fields, int height)
     : ExpressionSyntax(place, height)
 {
-    /// <summary>In file order; of two with the same name, the last one counts.</summary>
+    /// <summary>The fields in file order. Of two with the same name, the last one wins.</summary>
     public IReadOnlyList<ObjectFieldSyntax> Fields => fields;
 
     /// <inheritdoc/>
@@ -65,13 +64,13 @@ public sealed class ObjectSyntax(SourcePlace place, IReadOnlyList<ObjectFieldSyn
 public sealed class AccessSyntax(ExpressionSyntax target, string name, SourcePlace namePlace)
     : ExpressionSyntax(target.Place.To(namePlace), target.Height + 1)
 {
-    /// <summary>Left of the point.</summary>
+    /// <summary>The expression before the dot.</summary>
     public ExpressionSyntax Target => target;
 
-    /// <summary>Right of the point.</summary>
+    /// <summary>The field name after the dot.</summary>
     public string Name => name;
 
-    /// <summary>Where the name stands.</summary>
+    /// <summary>The location of the field name.</summary>
     public SourcePlace NamePlace => namePlace;
 
     /// <inheritdoc/>
@@ -97,10 +96,10 @@ public sealed class CallSyntax(
     SourcePlace place, ExpressionSyntax function, IReadOnlyList<ExpressionSyntax> arguments, int height)
     : ExpressionSyntax(place, height)
 {
-    /// <summary>What is called.</summary>
+    /// <summary>The expression that is called.</summary>
     public ExpressionSyntax Function => function;
 
-    /// <summary>In file order.</summary>
+    /// <summary>The arguments, in file order.</summary>
     public IReadOnlyList<ExpressionSyntax> Arguments => arguments;
 
     /// <inheritdoc/>
@@ -114,7 +113,6 @@ public sealed class UnarySyntax(SourcePlace place, TokenKind @operator, Expressi
     /// <summary><see cref="TokenKind.Not"/> or <see cref="TokenKind.Minus"/>.</summary>
     public TokenKind Operator => @operator;
 
-    /// <summary>What it applies to.</summary>
     public ExpressionSyntax Operand => operand;
 
     /// <inheritdoc/>
@@ -126,16 +124,13 @@ public sealed class BinarySyntax(
     ExpressionSyntax left, TokenKind @operator, SourcePlace operatorPlace, ExpressionSyntax right)
     : ExpressionSyntax(left.Place.To(right.Place), Math.Max(left.Height, right.Height) + 1)
 {
-    /// <summary>Left operand.</summary>
     public ExpressionSyntax Left => left;
 
-    /// <summary>The operator.</summary>
     public TokenKind Operator => @operator;
 
-    /// <summary>Where the operator stands.</summary>
+    /// <summary>The location of the operator.</summary>
     public SourcePlace OperatorPlace => operatorPlace;
 
-    /// <summary>Right operand.</summary>
     public ExpressionSyntax Right => right;
 
     /// <inheritdoc/>
@@ -146,7 +141,7 @@ public sealed class BinarySyntax(
 public sealed class ParenthesizedSyntax(SourcePlace place, ExpressionSyntax inside)
     : ExpressionSyntax(place, inside.Height + 1)
 {
-    /// <summary>What stands between the parentheses.</summary>
+    /// <summary>The expression between the parentheses.</summary>
     public ExpressionSyntax Inside => inside;
 
     /// <inheritdoc/>

@@ -3,10 +3,8 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Syntax;
 
-/// <summary>
-/// Cuts a file into tokens, in one pass. As in Go, a newline behind a name, a literal or a closing bracket ends the
-/// statement. Comments stay in the stream for the formatter.
-/// </summary>
+/// <summary>Splits a file into tokens, in one pass. As in Go, a newline after a name, a literal or a closing bracket
+/// ends the statement. Comments are kept as tokens for the formatter.</summary>
 public sealed class Lexer
 {
     private readonly SourceFile _source;
@@ -58,7 +56,7 @@ public sealed class Lexer
 
     private char Peek(int ahead) => _at + ahead < _text.Length ? _text[_at + ahead] : '\0';
 
-    // "a.5" is no access to a field and ".5" no operand behind one; the parser's message is better than two numbers.
+    // In "a.5", ".5" must not be read as a number: the parser's message about the dot is more helpful.
     private bool BehindOperand() => _endsStatement && _tokens.Count > 0 && _tokens[^1].End == _at;
 
     private void Terminate()
@@ -89,7 +87,7 @@ public sealed class Lexer
 
     private void LineComment() => Add(TokenKind.Comment, LengthToLineEnd(_at));
 
-    // Nothing else begins so: what is meant is certain.
+    // No other token begins with #, so it is safe to read as a comment.
     private void HashComment()
     {
         _diagnostics.Warning(new SourcePlace(_source, _at, 1), "'#' does not start a comment in Alloy",

@@ -3,10 +3,8 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Syntax;
 
-/// <summary>
-/// Builds the syntax tree of a file. It goes on behind a mistake, so that all of them are reported in one run, one a
-/// line. Takes time linear in the length of the file.
-/// </summary>
+/// <summary>Builds the syntax tree of a file. It recovers after an error, so that all errors are reported in one run,
+/// at most one per line. It takes time linear in the length of the file.</summary>
 public sealed class Parser : ExpressionParser
 {
     private Parser(SourceFile source, IEnumerable<Token> tokens) : base(source, tokens)
@@ -25,7 +23,7 @@ public sealed class Parser : ExpressionParser
             return new SyntaxTree(source, nothing, [new Token(TokenKind.EndOfFile, 0, 0)], found.Items);
         }
         var tokens = Lexer.Scan(source, found);
-        var passed = 0; // offsets are asked for in rising order
+        var passed = 0; // the offsets arrive in ascending order
         source.ReportDamage(found, offset =>
         {
             while (tokens[passed].End <= offset && passed < tokens.Count - 1) passed++;
@@ -37,8 +35,8 @@ public sealed class Parser : ExpressionParser
         return new SyntaxTree(source, body, tokens, FirstOfEachLine(found));
     }
 
-    // A mistake often makes the rest of its line look wrong too; only the first complaint helps. An error goes before
-    // a warning.
+    // Keeps the first diagnostic of each line, because a mistake often makes the rest of its line look wrong too. An
+    // error wins over a warning.
     private static List<Diagnostic> FirstOfEachLine(DiagnosticBag found)
     {
         var kept = new List<Diagnostic>();
@@ -200,10 +198,8 @@ public sealed class Parser : ExpressionParser
         return new BlockSyntax(name, namePlace, label, new BodySyntax(inside, statements), open, nothing);
     }
 
-    /// <summary>
-    /// Behind a wrong block header: when the line still opens a block, its body is parsed, so that its mistakes show
-    /// too and its closing brace matches.
-    /// </summary>
+    /// <summary>Recovers after an invalid block header. If the line still opens a block, its body is parsed, so that
+    /// its errors are reported too and its closing brace is matched.</summary>
     private BlockSyntax? RecoverBlock(SourcePlace place, string name, LabelSyntax? label = null)
     {
         while (Current.Kind is not (TokenKind.Terminator or TokenKind.CloseBrace or TokenKind.EndOfFile))

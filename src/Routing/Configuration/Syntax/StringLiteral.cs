@@ -11,7 +11,7 @@ public static class StringLiteral
     /// <summary>Decodes the inside of a double-quoted string.</summary>
     /// <param name="inside">The characters between the quotes.</param>
     /// <param name="value">The decoded text; empty when false is returned.</param>
-    /// <param name="wrong">Where in <paramref name="inside"/> the escape sequence begins that does not exist.</param>
+    /// <param name="wrong">The offset of the invalid escape sequence in <paramref name="inside"/>.</param>
     public static bool TryDecode(ReadOnlySpan<char> inside, out string value, out int wrong)
     {
         wrong = -1;
@@ -20,7 +20,7 @@ public static class StringLiteral
             value = inside.ToString();
             return true;
         }
-        // \x and \NNN name bytes, which together may spell one character: hence UTF-8 in between.
+        // \x and \NNN denote bytes, which together may form one character, so decode through UTF-8.
         var utf8 = new ArrayBufferWriter<byte>(inside.Length);
         value = "";
         for (var at = 0; at < inside.Length;)
@@ -76,7 +76,7 @@ public static class StringLiteral
         return true;
     }
 
-    // Returns the characters consumed, 0 when the sequence does not exist.
+    // Returns the number of characters consumed, or 0 if the escape sequence is invalid.
     private static int DecodeEscape(ReadOnlySpan<char> text, ArrayBufferWriter<byte> utf8)
     {
         if (text.Length < 2) return 0;

@@ -5,24 +5,25 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Syntax;
 
 /// <summary>A parsed file.</summary>
-/// <param name="Source">Its text.</param>
-/// <param name="Body">Its statements.</param>
-/// <param name="Tokens">All tokens with comments, for the formatter.</param>
-/// <param name="Diagnostics">Mistakes, at most one a line; the tree holds what could be understood.</param>
+/// <param name="Source">The file's text.</param>
+/// <param name="Body">The top-level statements.</param>
+/// <param name="Tokens">All tokens, including comments, for the formatter.</param>
+/// <param name="Diagnostics">The errors and warnings, at most one per line. The tree holds the parts that could be
+/// parsed.</param>
 public sealed record SyntaxTree(
     SourceFile Source, BodySyntax Body, IReadOnlyList<Token> Tokens, IReadOnlyList<Diagnostic> Diagnostics)
 {
-    /// <summary>Whether the file has a mistake.</summary>
+    /// <summary>Whether the file has a syntax error.</summary>
     public bool HasErrors => Diagnostics.Any(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
 }
 
 /// <summary>The statements of a file or block, in file order.</summary>
 public sealed class BodySyntax(SourcePlace place, IReadOnlyList<StatementSyntax> statements)
 {
-    /// <summary>From the first to the last statement, or the inside of the braces.</summary>
+    /// <summary>The location of the whole file, or of the text between the block's braces.</summary>
     public SourcePlace Place => place;
 
-    /// <summary>In file order.</summary>
+    /// <summary>The attributes and blocks, in file order.</summary>
     public IReadOnlyList<StatementSyntax> Statements => statements;
 
     /// <summary>The attributes, in file order.</summary>
@@ -35,13 +36,13 @@ public sealed class BodySyntax(SourcePlace place, IReadOnlyList<StatementSyntax>
 /// <summary>An attribute or a block.</summary>
 public abstract class StatementSyntax(string name, SourcePlace namePlace, SourcePlace place)
 {
-    /// <summary><c>url</c>, <c>stage.json</c>, <c>loki.write</c>.</summary>
+    /// <summary>The statement's name, such as <c>url</c>, <c>stage.json</c> or <c>loki.write</c>.</summary>
     public string Name => name;
 
-    /// <summary>Where the name stands.</summary>
+    /// <summary>The location of the name.</summary>
     public SourcePlace NamePlace => namePlace;
 
-    /// <summary>The whole statement.</summary>
+    /// <summary>The location of the whole statement.</summary>
     public SourcePlace Place => place;
 }
 
@@ -49,13 +50,13 @@ public abstract class StatementSyntax(string name, SourcePlace namePlace, Source
 public sealed class AttributeSyntax(string name, SourcePlace namePlace, ExpressionSyntax value)
     : StatementSyntax(name, namePlace, namePlace.To(value.Place))
 {
-    /// <summary>What stands right of the equals sign.</summary>
+    /// <summary>The expression after the equals sign.</summary>
     public ExpressionSyntax Value => value;
 }
 
 /// <summary>The label of a block.</summary>
 /// <param name="Text">A valid identifier, or empty.</param>
-/// <param name="Place">With the quotes.</param>
+/// <param name="Place">The location of the label, including the quotes.</param>
 public sealed record LabelSyntax(string Text, SourcePlace Place);
 
 /// <summary><c>name "label" { … }</c></summary>
@@ -63,10 +64,10 @@ public sealed class BlockSyntax(
     string name, SourcePlace namePlace, LabelSyntax? label, BodySyntax body, Token open, Token close)
     : StatementSyntax(name, namePlace, namePlace.To(new SourcePlace(namePlace.Source, close.Offset, close.Length)))
 {
-    /// <summary>Null when the block has none.</summary>
+    /// <summary>Null if the block has no label.</summary>
     public LabelSyntax? Label => label;
 
-    /// <summary>What stands between the braces.</summary>
+    /// <summary>The statements between the braces.</summary>
     public BodySyntax Body => body;
 
     /// <summary>The opening brace.</summary>
@@ -75,6 +76,6 @@ public sealed class BlockSyntax(
     /// <summary>The closing brace; has no length when it is missing.</summary>
     public Token Close => close;
 
-    /// <summary>Name and label.</summary>
+    /// <summary>The location of the name and label.</summary>
     public SourcePlace HeaderPlace => label is null ? NamePlace : NamePlace.To(label.Place);
 }

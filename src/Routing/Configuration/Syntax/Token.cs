@@ -1,6 +1,6 @@
 namespace Weir.Routing.Configuration.Syntax;
 
-/// <summary>What a token is.</summary>
+/// <summary>The kinds of tokens in the configuration language.</summary>
 public enum TokenKind
 {
     /// <summary>The end of the file; exactly one, the last token.</summary>
@@ -110,11 +110,10 @@ public enum TokenKind
 }
 
 /// <summary>One token of a file.</summary>
-/// <param name="Kind">What it is.</param>
 /// <param name="Offset">First character, in UTF-16 units from the beginning of the file.</param>
-/// <param name="Length">Characters; zero for a terminator and the end of the file.</param>
+/// <param name="Length">The number of characters; zero for a terminator and the end of the file.</param>
 public readonly record struct Token(TokenKind Kind, int Offset, int Length)
 {
-    /// <summary>Offset just behind the last character.</summary>
+    /// <summary>The offset just after the last character.</summary>
     public int End => Offset + Length;
 }

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Syntax;
 
-/// <summary>The tokens of a file, how far they are parsed, and the mistakes found so far.</summary>
+/// <summary>The base of the parser: the tokens of a file, the current position, and the errors found so far.</summary>
 public abstract class TokenReader
 {
     /// <summary>
@@ -51,7 +51,8 @@ public abstract class TokenReader
 
     private protected ReadOnlySpan<char> TextOf(Token token) => Source.Text.AsSpan(token.Offset, token.Length);
 
-    /// <summary>The point just behind the last token, where a missing comma or bracket belongs.</summary>
+    /// <summary>Returns the position just after the last consumed token, where a missing comma or bracket
+    /// belongs.</summary>
     private protected SourcePlace BehindLast() => new(Source, Index == 0 ? 0 : _tokens[Index - 1].End, 0);
 
     private protected void Error(SourcePlace place, string message, string? hint = null)
@@ -59,7 +60,7 @@ public abstract class TokenReader
         if (!_gaveUp) Diagnostics.Error(place, message, hint);
     }
 
-    // A line end parts elements as well as a comma does, so what is meant is certain.
+    // A line end separates elements as clearly as a comma does, so this is only a warning.
     private protected void MissingComma(SourcePlace place, string list, string hint)
     {
         if (!_gaveUp)
@@ -73,7 +74,7 @@ public abstract class TokenReader
             Error(PlaceOf(Current), $"expected {expected}, got {Describe(Current)}", hint);
     }
 
-    /// <summary>Enters a level of nesting; <see cref="Leave"/> it, also where this fails.</summary>
+    /// <summary>Enters a nesting level. Call <see cref="Leave"/> afterwards, even if this fails.</summary>
     private protected bool TryEnter()
     {
         if (++_depth <= NestingMax) return true;
@@ -117,7 +118,7 @@ public abstract class TokenReader
     {
         TokenKind.EndOfFile => "the end of the file",
         TokenKind.Terminator => "the end of the line",
-        // What is too long for a name may be a piece of a key.
+        // A very long name is not quoted, because it may be part of a private key.
         TokenKind.Identifier when token.Length > 32 => "a long name",
         TokenKind.Identifier => $"name {TextOf(token)}",
         TokenKind.Number or TokenKind.Float => $"number {Shorten(TextOf(token))}",
@@ -135,7 +136,7 @@ public abstract class TokenReader
         _ => ")",
     };
 
-    // Behind the last token that is no terminator.
+    // Returns the position after the last token that is not a terminator.
     private protected SourcePlace MissingCommaPlace()
     {
         var last = Index - 1;

@@ -10,10 +10,10 @@ public readonly record struct ByteSize(long Bytes)
     private const string Units = "BKMGTPE";
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
 
-    /// <summary>Reads a size: numbers with a unit each, or one number of bytes.</summary>
-    /// <param name="text">As the configuration has it.</param>
+    /// <summary>Parses a size: one or more numbers with units, or a plain number of bytes.</summary>
+    /// <param name="text">The text from the configuration.</param>
     /// <param name="value">The size; zero when false is returned.</param>
-    /// <param name="problem">What a size looks like; empty when true is returned.</param>
+    /// <param name="problem">The error message; empty when true is returned.</param>
     public static bool TryParse(string text, out ByteSize value, out string problem)
     {
         value = default;
@@ -41,7 +41,8 @@ public readonly record struct ByteSize(long Bytes)
         return true;
     }
 
-    /// <summary>In the largest unit that shows it whole: <c>1MiB</c>, <c>1500B</c>.</summary>
+    /// <summary>Formats the size in the largest unit that divides it exactly, such as <c>1MiB</c> or
+    /// <c>1500B</c>.</summary>
     public override string ToString()
     {
         var (number, power) = (Bytes, 0);

@@ -34,10 +34,8 @@ public sealed class NumberValue : Value
     public static NumberValue Of(Int128 whole) =>
         whole < long.MinValue || whole > ulong.MaxValue ? new NumberValue((double)whole) : new NumberValue(whole);
 
-    /// <summary>
-    /// Reads a number as the language writes it; a leading minus sign is accepted, as strings that stand for numbers
-    /// have one.
-    /// </summary>
+    /// <summary>Parses a number in the language's syntax. A leading minus sign is accepted, because numeric strings can
+    /// have one.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out NumberValue number)
     {
         const NumberStyles wholeStyle = NumberStyles.AllowLeadingSign;
@@ -57,7 +55,7 @@ public sealed class NumberValue : Value
         return double.IsFinite(value);
     }
 
-    /// <summary>Whole numbers as digits; others in the shortest form that reads back to the same number.</summary>
+    /// <summary>Formats an integer as digits, and any other number in the shortest form that round-trips.</summary>
     public string ToText() => IsWhole
         ? _whole.ToString(CultureInfo.InvariantCulture)
         : GoNumber.Shortest(_float);

@@ -3,7 +3,7 @@ namespace Weir.Routing.Configuration.Values;
 /// <summary>A password, token or key. It shows as <c>(secret)</c> wherever it is printed.</summary>
 public sealed class Secret(string text) : IEquatable<Secret>
 {
-    /// <summary>What takes a secret's place.</summary>
+    /// <summary>The text that is printed instead of a secret.</summary>
     public const string Mask = "(secret)";
 
     /// <summary>Whether there is no text.</summary>

@@ -4,21 +4,19 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Configuration.Values;
 
-/// <summary>
-/// Types that are written as a text: those with a public static method
-/// <c>bool TryParse(string text, out T value, out string problem)</c>; <see cref="TimeSpan"/> is read by
-/// <see cref="GoDuration"/>.
-/// </summary>
+/// <summary>Parses the types that the configuration writes as strings. These have a public static method <c>bool
+/// TryParse(string text, out T value, out string problem)</c>. <see cref="TimeSpan"/> is parsed by
+/// <see cref="GoDuration"/>.</summary>
 public static class TextConversion
 {
     private static readonly ConcurrentDictionary<Type, MethodInfo?> Parsers = new();
 
-    /// <summary>Whether values of the type are written as a text.</summary>
+    /// <summary>Whether values of the type are written as strings.</summary>
     public static bool IsTextual(Type type) => ParserOf(type) is not null;
 
     /// <summary>Reads a value of a textual type.</summary>
-    /// <param name="type">A textual type.</param>
-    /// <param name="text">As the configuration has it.</param>
+    /// <param name="type">A type for which <see cref="IsTextual"/> is true.</param>
+    /// <param name="text">The text from the configuration.</param>
     /// <param name="value">The value; null when false is returned.</param>
     /// <param name="problem">What is wrong; empty when true is returned.</param>
     public static bool TryParse(Type type, string text, out object? value, out string problem)

@@ -1,10 +1,10 @@
 namespace Weir.Routing.Configuration.Values;
 
-/// <summary>What errors call values of this interface; without it, <c>ILogsReceiver</c> is
+/// <summary>Sets the name of an interface in error messages. By default, <c>ILogsReceiver</c> is
 /// <c>LogsReceiver</c>.</summary>
 [AttributeUsage(AttributeTargets.Interface)]
 public sealed class TypeNameAttribute(string name) : Attribute
 {
-    /// <summary>As Alloy names it.</summary>
+    /// <summary>The type's name in Alloy.</summary>
     public string Name => name;
 }

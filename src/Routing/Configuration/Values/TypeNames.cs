@@ -3,12 +3,13 @@ using System.Reflection;
 
 namespace Weir.Routing.Configuration.Values;
 
-/// <summary>Gives a program type the name that the language's errors use.</summary>
+/// <summary>Gives .NET types the names that the language's error messages use.</summary>
 public static class TypeNames
 {
     private static readonly ConcurrentDictionary<Type, string> Known = new();
 
-    /// <summary><c>string</c>, <c>list(LogsReceiver)</c>, <c>map(list(secret))</c>, <c>duration</c>.</summary>
+    /// <summary>Returns a name such as <c>string</c>, <c>list(LogsReceiver)</c>, <c>map(list(secret))</c> or
+    /// <c>duration</c>.</summary>
     public static string Of(Type type) => Known.GetOrAdd(type, Compose);
 
     private static string Compose(Type type)
@@ -23,7 +24,7 @@ public static class TypeNames
         if (ValueTypes.MapElement(type) is { } value) return $"map({Of(value)})";
         if (ValueTypes.ListElement(type) is { } element) return $"list({Of(element)})";
         if (TextConversion.IsTextual(type)) return "string";
-        // An object of the program is called by what it is to others.
+        // A capsule is named after the interface through which other components use it.
         Type[] roles = type.IsInterface ? [type] : [.. type.GetInterfaces().Where(IsOurs)];
         foreach (var known in roles)
             if (known.GetCustomAttribute<TypeNameAttribute>() is { } named) return named.Name;

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Configuration.Values;
 
-/// <summary>What a value is; its lower-case name is what errors call it.</summary>
+/// <summary>The type of a value. Error messages use its name in lower case.</summary>
 public enum ValueKind
 {
     /// <summary>No value.</summary>
@@ -12,7 +12,7 @@ public enum ValueKind
     /// <summary>A whole or floating-point number.</summary>
     Number,
 
-    /// <summary>A text.</summary>
+    /// <summary>A string.</summary>
     String,
 
     /// <summary>True or false.</summary>
@@ -21,16 +21,16 @@ public enum ValueKind
     /// <summary>An ordered list.</summary>
     Array,
 
-    /// <summary>Named values.</summary>
+    /// <summary>A map of names to values.</summary>
     Object,
 
-    /// <summary>Something that can be called.</summary>
+    /// <summary>A function.</summary>
     Function,
 
-    /// <summary>An object of the program, such as a receiver of logs.</summary>
+    /// <summary>An opaque .NET object, such as a receiver of logs.</summary>
     Capsule,
 
-    /// <summary>A text that must not be shown.</summary>
+    /// <summary>A string that must not be shown.</summary>
     Secret,
 
     /// <summary>Known only when the configuration runs; stands for another component's export during the static
@@ -41,13 +41,12 @@ public enum ValueKind
 /// <summary>A value of the configuration language. Immutable.</summary>
 public abstract class Value
 {
-    /// <summary>What it is.</summary>
     public abstract ValueKind Kind { get; }
 
-    /// <summary>The kind as errors call it.</summary>
+    /// <summary>The name of the value's type in error messages.</summary>
     public virtual string TypeName => Kind.ToString().ToLowerInvariant();
 
-    /// <summary>Shows the type only: a value may hold or neighbour a secret.</summary>
+    /// <summary>Shows only the type, because a value may contain a secret.</summary>
     public sealed override string ToString() => $"({TypeName})";
 }
 
@@ -79,24 +78,22 @@ public sealed class BoolValue : Value
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.Bool;
 
-    /// <summary>The truth value.</summary>
     public bool Value { get; }
 
-    /// <summary>One of the two.</summary>
+    /// <summary>Returns <see cref="True"/> or <see cref="False"/>.</summary>
     public static BoolValue Of(bool value) => value ? True : False;
 }
 
-/// <summary>A text.</summary>
+/// <summary>A string.</summary>
 public sealed class StringValue(string text) : Value
 {
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.String;
 
-    /// <summary>The text.</summary>
     public string Text => text;
 }
 
-/// <summary>A text that must not be shown.</summary>
+/// <summary>A string that must not be shown.</summary>
 public sealed class SecretValue(string text) : Value
 {
     /// <inheritdoc/>
@@ -112,7 +109,6 @@ public sealed class ArrayValue(IReadOnlyList<Value> elements) : Value
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.Array;
 
-    /// <summary>In order.</summary>
     public IReadOnlyList<Value> Elements => elements;
 }
 
@@ -122,7 +118,7 @@ public sealed class ObjectValue : Value
     private readonly Dictionary<string, Value> _byName = new(StringComparer.Ordinal);
     private readonly List<string> _names = [];
 
-    /// <param name="fields">Of two with the same name, the last one counts.</param>
+    /// <param name="fields">The fields. Of two with the same name, the last one wins.</param>
     public ObjectValue(IEnumerable<KeyValuePair<string, Value>> fields)
     {
         foreach (var (name, value) in fields)
@@ -146,43 +142,44 @@ public sealed class ObjectValue : Value
     public bool TryGet(string name, [NotNullWhen(true)] out Value? value) => _byName.TryGetValue(name, out value);
 }
 
-/// <summary>Something that can be called.</summary>
-/// <param name="name">As the configuration writes it, for errors.</param>
-/// <param name="call">Gets the arguments, none of them unknown; errors are reported as
-/// <see cref="FunctionException"/>.</param>
+/// <summary>A function of the configuration language.</summary>
+/// <param name="name">The function's name in the configuration, for error messages.</param>
+/// <param name="call">The implementation. It gets no unknown arguments, and throws <see cref="FunctionException"/> for
+/// invalid ones.</param>
 public sealed class FunctionValue(string name, Func<IReadOnlyList<Value>, Value> call) : Value
 {
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.Function;
 
-    /// <summary>As the configuration writes it, for errors.</summary>
+    /// <summary>The function's name in the configuration, for error messages.</summary>
     public string Name => name;
 
-    /// <exception cref="FunctionException">The arguments are refused.</exception>
+    /// <exception cref="FunctionException">The arguments are invalid.</exception>
     public Value Call(IReadOnlyList<Value> arguments) => call(arguments);
 }
 
-/// <summary>An object of the program, such as a receiver of logs.</summary>
+/// <summary>Wraps an opaque .NET object, such as a receiver of logs.</summary>
 public sealed class CapsuleValue(object content) : Value
 {
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.Capsule;
 
-    /// <summary>The object.</summary>
+    /// <summary>The wrapped object.</summary>
     public object Content => content;
 
     /// <inheritdoc/>
     public override string TypeName => TypeNames.Of(content.GetType());
 }
 
-/// <summary>Known only when the configuration runs.</summary>
+/// <summary>A placeholder for a value that is only known when the configuration runs.</summary>
 /// <param name="type">The type it will have, or null when that is not known either.</param>
 public sealed class UnknownValue(Type? type) : Value
 {
     /// <summary>An unknown value of unknown type.</summary>
     public static readonly UnknownValue Untyped = new(null);
 
-    /// <summary>What an environment variable holds that is not set where the configuration is checked.</summary>
+    /// <summary>The value of an environment variable that is not set on the machine where the configuration is
+    /// checked.</summary>
     public static readonly UnknownValue Unset = new(null);
 
     /// <inheritdoc/>
@@ -195,11 +192,11 @@ public sealed class UnknownValue(Type? type) : Value
     public override string TypeName => type is null ? "unknown" : TypeNames.Of(type);
 }
 
-/// <summary>A function refuses its arguments.</summary>
-/// <param name="argument">Which one, the first being 0; -1 when it is not one of them alone.</param>
-/// <param name="message">Why. Never holds a secret's value.</param>
+/// <summary>Thrown when a function rejects its arguments.</summary>
+/// <param name="argument">The 0-based index of the invalid argument; -1 if no single argument is at fault.</param>
+/// <param name="message">The reason. It never contains a secret's value.</param>
 public sealed class FunctionException(int argument, string message) : Exception(message)
 {
-    /// <summary>Which argument, the first being 0; -1 when it is not one of them alone.</summary>
+    /// <summary>The 0-based index of the invalid argument; -1 if no single argument is at fault.</summary>
     public int Argument => argument;
 }

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Configuration.Values;
 
-/// <summary>What <c>==</c> means: values of different kinds differ, numbers compare by size, lists and objects by
-/// content.</summary>
+/// <summary>Implements <c>==</c>: values of different kinds differ, numbers compare numerically, and lists and objects
+/// by content.</summary>
 public static class ValueEquality
 {
     /// <summary>Whether two values are equal.</summary>
@@ -23,7 +23,7 @@ public static class ValueEquality
         ? left.Whole.CompareTo(right.Whole)
         : left.Float.CompareTo(right.Float);
 
-    /// <summary>Whether a value is null or the empty one of its kind: <c>coalesce</c> passes over it.</summary>
+    /// <summary>Whether a value is null or the zero value of its kind, so that <c>coalesce</c> skips it.</summary>
     public static bool IsEmpty(Value value) => value switch
     {
         NullValue => true,

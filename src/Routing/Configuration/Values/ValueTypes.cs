@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace Weir.Routing.Configuration.Values;
 
-/// <summary>Which program types the language's lists, maps and numbers are bound to.</summary>
+/// <summary>Recognises the .NET types to which the language's lists, maps and numbers can be bound.</summary>
 internal static class ValueTypes
 {
     private static readonly HashSet<Type> Numbers =
