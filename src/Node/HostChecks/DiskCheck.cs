@@ -7,10 +7,11 @@ namespace Weir.Node.HostChecks;
 /// <summary>Measures the space and inodes of the file systems, and notices those that hang.</summary>
 internal sealed class DiskCheck(HostMachine machine, HostFiles files, TimeProvider time)
 {
-    /// <summary>A smaller change of the free amount is not worth a report to the writers.</summary>
+    /// <summary>A change of the free amount below this fraction is not reported to the writers.</summary>
     private const double NoisePart = 0.02;
 
-    /// <summary>A file system that hangs costs this once. It is not asked again until it has responded.</summary>
+    /// <summary>How long to wait for a file system. One that hangs causes this delay only once, because it is not
+    /// queried again until it has responded.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly MountStates _states = new(machine.ReadFileSystem, Patience, time);
@@ -58,14 +59,16 @@ internal sealed class DiskCheck(HostMachine machine, HostFiles files, TimeProvid
         report.Gaps.Add(new HostGap { Subject = mount.Name, Reason = reason });
     }
 
-    /// <summary>An unknown reading keeps a finding, and raises none.</summary>
+    /// <summary>Adds unknown readings for a file system. They keep an existing finding open, and raise no new
+    /// one.</summary>
     private static void AddUnknown(HostReport report, string name)
     {
         report.Readings.Add(new HostReading { Check = HostCheck.Disk, Subject = name, IsUnknown = true });
         report.Readings.Add(new HostReading { Check = HostCheck.Inodes, Subject = name, IsUnknown = true });
     }
 
-    /// <summary>As in <c>df</c>, the blocks that are reserved for root are neither used nor available.</summary>
+    /// <summary>Adds the space and inode readings. As in <c>df</c>, the blocks reserved for root count as neither used
+    /// nor available.</summary>
     private void AddUsage(HostReport report, CheckedMount mount, LinuxHost.FileSystemState state)
     {
         var usedBlocks = (double)state.Blocks - state.FreeBlocks;

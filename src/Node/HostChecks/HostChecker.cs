@@ -11,20 +11,22 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Looks at the host once a minute, and keeps the figures as a <see cref="HostReport"/>. The running
-/// components tell it which platforms and probes there are.</summary>
+/// <summary>Checks the host once a minute, and keeps the results as a <see cref="HostReport"/>. It derives the
+/// platforms and probes to check from the running components.</summary>
 internal sealed class HostChecker
 {
-    /// <summary>Components that wait for the exports of others have started by then.</summary>
+    /// <summary>The delay of the second check. Components that wait for the exports of others have started by
+    /// then.</summary>
     private static readonly TimeSpan SecondLookAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>The events of one exit, and those of a replay, share a report.</summary>
+    /// <summary>The delay after a change, so that the events of one exit, or of a replay, share a report.</summary>
     private static readonly TimeSpan EventsGap = TimeSpan.FromSeconds(2);
 
-    /// <summary>After a boot, file systems can be mounted and components configured this much later.</summary>
+    /// <summary>For this long after the start, results count as unsettled, because after a boot file systems can be
+    /// mounted and components configured late.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(2);
 
-    /// <summary>A report has the deploys of this time, because a new error can reach the evaluator late.</summary>
+    /// <summary>A report includes deploys up to this age, because a new error can reach the evaluator late.</summary>
     private const long DeployAgeMsMax = 2 * Deploys.MentionedMs;
 
     private readonly Lock _publishing = new();
@@ -43,7 +45,7 @@ internal sealed class HostChecker
     private volatile bool _knowsPlatforms;
     private DateTimeOffset _publishedAt;
 
-    /// <param name="reported">Is called after each look and each change.</param>
+    /// <param name="reported">Called after each check and each change of the report.</param>
     public HostChecker(HostMachine machine, TimeProvider time, Action reported)
     {
         var files = new HostFiles();
@@ -56,23 +58,23 @@ internal sealed class HostChecker
         _startedAt = time.GetTimestamp();
     }
 
-    /// <summary>An encoded <see cref="HostReport"/>; empty before the first look.</summary>
+    /// <summary>An encoded <see cref="HostReport"/>; empty before the first check.</summary>
     public ByteString Report => _report;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The platforms that are being watched. Safe to read from any thread.</summary>
     public IReadOnlyList<IServicePlatform> Platforms => _watches;
 
     public ContainerTraces? Traces { get; init; }
 
-    /// <summary>Is called when the report has a new deploy or other services.</summary>
+    /// <summary>Called when the report has a new deploy, or its set of services has changed.</summary>
     public Action? Deployed { get; init; }
 
-    /// <summary>Of the lines that this node reads.</summary>
+    /// <summary>Lists the services from which this node's lines originate.</summary>
     public Func<List<ServiceOrigin>> ListOrigins { get; init; } = () => [];
 
     private TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
 
-    /// <param name="supervisor">The one that runs this loop.</param>
+    /// <param name="supervisor">The supervisor of this loop, under which the platform watches also run.</param>
     public async Task RunAsync(
         Supervisor supervisor, Func<IReadOnlyList<ComponentState>> listComponents, CancellationToken cancel)
     {
@@ -107,7 +109,8 @@ internal sealed class HostChecker
 
     private static string Cut(string text) => FaultText.Cut(text, HostCheckLimits.TextLengthMax);
 
-    /// <summary>Two addresses can lead to one engine, and only the worst reading of a subject counts.</summary>
+    /// <summary>Adds the worst readings of one check, up to the limit. Each subject is added once, because two
+    /// addresses can lead to the same engine.</summary>
     private static void AddWorst(HostReport report, IGrouping<HostCheck, HostReading> readings)
     {
         var sorted = readings.OrderBy(one => one.IsUnknown)
@@ -167,14 +170,15 @@ internal sealed class HostChecker
         return true;
     }
 
-    /// <returns>The latest kill for lack of memory that a platform has reported.</returns>
+    /// <returns>The time of the latest out-of-memory kill that a platform has reported.</returns>
     private DateTimeOffset FindLastKill()
     {
         var kills = ReadPlatforms().SelectMany(part => part.Readings).Where(kill => kill.Check == HostCheck.Memory);
         return kills.Select(kill => DateTimeOffset.FromUnixTimeMilliseconds(kill.LastAt)).DefaultIfEmpty().Max();
     }
 
-    /// <summary>An unused address must not keep the findings of a working platform from resolving.</summary>
+    /// <summary>Reads the platforms' reports. An unused address is not reported as unsettled, or it would keep the
+    /// findings of a working platform from resolving.</summary>
     private IEnumerable<HostReport> ReadPlatforms()
     {
         foreach (var watch in _watches)
@@ -218,9 +222,9 @@ internal sealed class HostChecker
         _reported();
     }
 
-    /// <summary>A deploy does not wait for the next readings: it has to reach the evaluator before the first error of
-    /// the new version does. Any thread.</summary>
-    /// <param name="report">Null keeps the readings.</param>
+    /// <summary>Publishes the report with the current deploys. A deploy does not wait for the next readings, because it
+    /// has to reach the evaluator before the new version's first error. Thread-safe.</summary>
+    /// <param name="report">The new report; null keeps the previous readings.</param>
     private void Publish(HostReport? report = null)
     {
         lock (_publishing)
@@ -233,7 +237,8 @@ internal sealed class HostChecker
             var all = _watches.SelectMany(watch => watch.ListDeploys()).OrderByDescending(deploy => deploy.At).ToList();
             _published.LastDeployAt = all.FirstOrDefault()?.At ?? 0;
             _published.Deploys.Clear();
-            // The evaluator matches them with the errors of this node, which has no lines of a rollout's pods.
+            // Kubernetes rollouts are left out. The evaluator matches deploys with this node's errors, and this node
+            // has no lines of a rollout's pods.
             _published.Deploys.Add(
                 all.Where(deploy => deploy.At > from && !deploy.IsRollout).Take(HostCheckLimits.ReadingsMax));
             if (_knowsPlatforms) _published.Services = OwnServices.CreateDigest(_watches, ListOrigins());
@@ -244,8 +249,8 @@ internal sealed class HostChecker
         Deployed?.Invoke();
     }
 
-    /// <summary>After a start, an engine replays its exits sooner than the sources read the errors before them.
-    /// </summary>
+    /// <summary>Whether a reading should wait for its error line. After Weir starts, an engine replays its exits before
+    /// the sources have read the errors that preceded them.</summary>
     private bool IsAheadOfItsLines(HostReading reading) =>
         reading.Check is HostCheck.Crashes or HostCheck.Down or HostCheck.UnitFailed
         && reading.Trace is null or { Error: "" }

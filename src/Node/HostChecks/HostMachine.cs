@@ -4,10 +4,11 @@ using Weir.Node.Spool;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Where the checks find the host.</summary>
+/// <summary>The paths through which the checks reach the host, and where they keep their state.</summary>
 /// <param name="Proc">The <c>/proc</c> of this process.</param>
-/// <param name="HostProc">That of the host. It differs in a container that has the host's root mounted.</param>
-/// <param name="Root">Where that root is mounted; "" if it is not.</param>
+/// <param name="HostProc">The host's <c>/proc</c>. It differs from <paramref name="Proc"/> in a container that has the
+/// host's root mounted.</param>
+/// <param name="Root">Where the host's root is mounted; "" if it is not.</param>
 internal sealed record HostMachine(string Proc, string HostProc, string Root, MountStates.Reader ReadFileSystem)
 {
     /// <summary>The file of <see cref="PoolSizes"/>.</summary>
@@ -19,7 +20,8 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
     /// <summary>No node has run on this storage before.</summary>
     public bool HasNewStorage { get; init; }
 
-    /// <param name="folder">Where the checks keep their state: the spool, before it is opened.</param>
+    /// <param name="folder">The spool folder, where the checks keep their state. The spool must not have been opened
+    /// yet.</param>
     public static HostMachine Find(string folder)
     {
         var host = HostFolders.Find();

@@ -8,7 +8,8 @@ namespace Weir.Node.HostChecks;
 /// <c>/proc/vmstat</c>. That needs no access to the kernel's log, and names no process.</summary>
 internal sealed class MemoryCheck(HostMachine machine, HostFiles files, TimeProvider time)
 {
-    /// <summary>An engine's event and the kernel's counter can fall on different sides of a look.</summary>
+    /// <summary>The tolerance for matching a kill, because an engine's event and the kernel's counter can fall on
+    /// different sides of a check.</summary>
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(5);
 
     private readonly Queue<(long At, long Kills)> _recent = new();
@@ -16,8 +17,8 @@ internal sealed class MemoryCheck(HostMachine machine, HostFiles files, TimeProv
     private long? _total;
     private bool? _isInLxc; // lxcfs is mounted over /proc/meminfo
 
-    /// <param name="containerKilledAt">The latest kill in a container. It explains the kills since the last look,
-    /// because the counter includes those.</param>
+    /// <param name="containerKilledAt">The time of the latest out-of-memory kill in a container. The counter includes
+    /// such kills, so a recent one explains its increase since the last check.</param>
     public HostReport Look(DateTimeOffset containerKilledAt)
     {
         var report = new HostReport();
@@ -40,7 +41,8 @@ internal sealed class MemoryCheck(HostMachine machine, HostFiles files, TimeProv
 
     private long? ReadTotal()
     {
-        // An LXC container sees the counter of the whole machine. That of its root cgroup leaves out the neighbours.
+        // An LXC container sees the counter of the whole machine. The counter of its root cgroup excludes other
+        // containers.
         _isInLxc ??= files.TryRead($"{machine.Proc}/self/mountinfo", out var mounts)
             && mounts.IndexOf(" /proc/meminfo /proc/meminfo "u8) >= 0;
         var own = _isInLxc == true ? ReadKills("../sys/fs/cgroup/memory.events") : null;

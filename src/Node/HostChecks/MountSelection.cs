@@ -4,18 +4,18 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks;
 
-/// <param name="Name">Its mount point on the host, if that is known.</param>
-/// <param name="Path">Where this process reaches it.</param>
+/// <param name="Name">The file system's mount point on the host, if that is known.</param>
+/// <param name="Path">The path under which this process reaches the file system.</param>
 /// <param name="Device">As <c>major:minor</c>.</param>
-/// <param name="TopDataset">Its name in ZFS, if it stands for its pool.</param>
+/// <param name="TopDataset">The ZFS dataset name, if the mount represents its whole pool.</param>
 internal sealed record CheckedMount(string Name, string Path, string Device, string? TopDataset = null);
 
-/// <summary>Chooses the file systems to check: each local one that is writable by its superblock, once. The host's
-/// mounts name them, and the mounts of this process, which a sandbox or a container changes, reach them.</summary>
+/// <summary>Selects the file systems to check: each local one whose superblock is writable, once. They are named after
+/// the host's mounts, and accessed through this process's mounts, which differ in a sandbox or a container.</summary>
 internal sealed class MountSelection
 {
-    /// <summary>Mounts that are stacked on each other. It also ends a cycle in a table that changed while it was read.
-    /// </summary>
+    /// <summary>The limit on the depth of nested mounts. It also ends a cycle in a table that changed while it was
+    /// read.</summary>
     private const int DepthMax = 64;
 
     private static readonly HashSet<string> PseudoTypes =
@@ -40,7 +40,8 @@ internal sealed class MountSelection
         "/run/k3s", "/run/containers",
     ];
 
-    /// <summary>The same, but each of these folders can be a disk of its own.</summary>
+    /// <summary>Mounts below these folders are ignored, but the folders themselves are checked, because each can be a
+    /// separate disk.</summary>
     private static readonly string[] IgnoredParents =
     [
         "/snap", "/var/lib/snapd/snap", "/var/lib/kubelet/pods", "/var/lib/kubelet/plugins",
@@ -49,7 +50,7 @@ internal sealed class MountSelection
     ];
 
     /// <param name="own">The mounts of this process.</param>
-    /// <param name="host">Those of the host's first process; empty if they cannot be read.</param>
+    /// <param name="host">The mounts of the host's init process; empty if they cannot be read.</param>
     /// <param name="root">As in <see cref="HostMachine"/>.</param>
     public MountSelection(IReadOnlyList<Mount> own, IReadOnlyList<Mount> host, string root)
     {
@@ -57,7 +58,8 @@ internal sealed class MountSelection
         var reached = ChooseByDevice(own, root);
         var tops = ListTopDatasets(reached.Values);
         var names = new HashSet<string>();
-        // A container has a /dev/shm of its own, and the name is the host's.
+        // Devices that the host knows come first, so that a container's own /dev/shm does not take the name of the
+        // host's.
         foreach (var (device, mount) in reached.OrderBy(one => !named.ContainsKey(one.Key)))
         {
             var name = named.GetValueOrDefault(device)?.MountPoint ?? Strip(mount.MountPoint, root);
@@ -86,7 +88,7 @@ internal sealed class MountSelection
 
     private static string GetPool(string dataset) => dataset.Split('/')[0];
 
-    /// <summary>Of each pool, the mounted dataset that is least likely to have a quota.</summary>
+    /// <summary>Returns, for each ZFS pool, the mounted dataset that is least likely to have a quota.</summary>
     private static List<string> ListTopDatasets(IEnumerable<Mount> mounts) =>
     [
         .. mounts.Where(mount => mount.Type == "zfs").OrderBy(mount => mount.MountPoint.Length)
@@ -106,7 +108,7 @@ internal sealed class MountSelection
             ? "PrivateTmp hides it from the service: the drop-in /usr/share/weir/systemd/host-tmp.conf shows it"
         : "it is not mounted in Weir's mount namespace";
 
-    /// <summary>Bind mounts and subvolumes share their device.</summary>
+    /// <summary>Chooses one mount for each device, because bind mounts and subvolumes share their device.</summary>
     private static Dictionary<string, Mount> ChooseByDevice(
         IReadOnlyList<Mount> mounts, string root, bool isReadOnly = false) =>
         ListVisible(mounts)
@@ -116,15 +118,15 @@ internal sealed class MountSelection
             .ThenBy(mount => mount.MountPoint, StringComparer.Ordinal)
             .GroupBy(mount => $"{mount.Major}:{mount.Minor}").ToDictionary(same => same.Key, same => same.First());
 
-    /// <returns>The lowest for the mount point that says most about its file system.</returns>
+    /// <returns>A rank that is lowest for the mount point that best identifies its file system.</returns>
     private static int Rank(Mount mount, string point) =>
         point == "/" ? 0
         : mount.Root == "/" ? 1
-        : point.EndsWith(mount.Root, StringComparison.Ordinal) ? 2 // a volume that has its path of the host
+        : point.EndsWith(mount.Root, StringComparison.Ordinal) ? 2 // a volume mounted at its host path
         : point == "/tmp" || IsBelow(point, "/etc") ? 4
         : 3;
 
-    /// <summary>The path of a covered mount leads to another file system.</summary>
+    /// <summary>Omits the mounts that a later mount covers, because their path leads to another file system.</summary>
     private static IEnumerable<Mount> ListVisible(IReadOnlyList<Mount> mounts)
     {
         var byId = mounts.DistinctBy(mount => mount.Id).ToDictionary(mount => mount.Id);

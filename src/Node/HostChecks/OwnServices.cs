@@ -5,11 +5,12 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Tells the writers which names select an instance on this node.</summary>
+/// <summary>Builds the digest from which the writers learn which names select an instance on this node.</summary>
 internal static class OwnServices
 {
-    /// <param name="origins">Of the lines, whose labels can give a service another name than its platform does.</param>
-    /// <returns>Null if there are too many.</returns>
+    /// <param name="origins">The origins of the node's lines, whose labels can name a service differently from its
+    /// platform.</param>
+    /// <returns>Null if there are too many names.</returns>
     public static ServiceDigest? CreateDigest(IServicePlatform[] platforms, List<ServiceOrigin> origins)
     {
         var digest = new ServiceDigest();

@@ -11,10 +11,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>The platforms whose services a node can watch. Each follows from a component.</summary>
+/// <summary>The platforms whose services a node can watch. Each platform is enabled by a component in the
+/// configuration.</summary>
 internal static class PlatformList
 {
-    /// <returns>Null if the component implies none.</returns>
+    /// <returns>The platform that the component implies, or null.</returns>
     public static PlatformSource? Find(ComponentState component) => component.Options switch
     {
         _ when component.Component is DockerSource { LacksEngine: true } or DockerDiscovery { LacksEngine: true } =>
@@ -27,12 +28,13 @@ internal static class PlatformList
         _ => null,
     };
 
-    /// <summary>An address that has never answered, beside a working one of its kind, is a default that was left in
-    /// the configuration.</summary>
+    /// <summary>Whether a platform's address has never responded while another of its kind works. Such an address is
+    /// taken to be a leftover default in the configuration.</summary>
     public static bool IsUnused(IServicePlatform platform, IEnumerable<IServicePlatform> all) =>
         all.Any(other => other.Kind == platform.Kind && other.HasConnected) && !platform.HasConnected;
 
-    /// <summary>A reload that changes only the lines of the events does not restart the watcher.</summary>
+    /// <summary>Keeps only the options that the watcher uses, so that a reload that changes only the event lines does
+    /// not restart it.</summary>
     private static PlatformSource FindCluster(string component, EventSourceOptions events)
     {
         var options = new EventSourceOptions

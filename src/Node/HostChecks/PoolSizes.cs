@@ -3,10 +3,10 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>The largest size that the top dataset of each ZFS pool has had. ZFS does not count snapshots, volumes and
-/// other datasets as used. It shrinks the dataset instead, which therefore looks empty until the pool is full.
-/// </summary>
-/// <param name="path">Keeps the sizes across restarts; null keeps them only in memory.</param>
+/// <summary>Remembers the largest size that the top dataset of each ZFS pool has had. ZFS does not count snapshots,
+/// volumes and other datasets as used space. It shrinks the dataset instead, which therefore looks empty until the pool
+/// is full.</summary>
+/// <param name="path">The file in which the sizes survive restarts; null keeps them only in memory.</param>
 /// <seealso href="docs/formats/alerts.md"/>
 internal sealed class PoolSizes(string? path)
 {
@@ -15,7 +15,8 @@ internal sealed class PoolSizes(string? path)
     private const string Version = "1";
     private const int DatasetsMax = 256;
 
-    /// <summary>A size varies a little with every write, which is not worth saving.</summary>
+    /// <summary>A size is saved only when it has grown by this factor, because it varies a little with every
+    /// write.</summary>
     private const double GrowthMin = 1.01;
 
     private Dictionary<string, long>? _sizes;
@@ -50,7 +51,7 @@ internal sealed class PoolSizes(string? path)
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            // The present sizes take their place, as at a first start.
+            // The current sizes are used instead, as at a first start.
         }
 
         return sizes;

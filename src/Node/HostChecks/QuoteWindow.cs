@@ -7,13 +7,14 @@ namespace Weir.Node.HostChecks;
 /// <param name="At">Nanoseconds since the epoch.</param>
 internal sealed record Quote(string Text, long At, bool IsError);
 
-/// <summary>The rule for what a finding quotes, on every platform: the last error of the run that has failed, or else
-/// its last line. Times are nanoseconds since the epoch. It is pure.</summary>
+/// <summary>Decides which line a finding quotes, on every platform: the last error of the failed run, or else its last
+/// line. Times are nanoseconds since the epoch. Has no side effects.</summary>
 internal readonly struct QuoteWindow
 {
     private const long LengthMs = 5 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>A line can be stamped after the event: a database logs the kill of its backend.</summary>
+    /// <summary>How long after the event a line may be stamped, as when a database logs the kill of its
+    /// backend.</summary>
     private const long AfterMs = 1000;
 
     private readonly long _runStartedAt;
@@ -26,18 +27,19 @@ internal readonly struct QuoteWindow
         _runStartedAt = reading.RunStartedAt * UnixNanoseconds.PerMillisecond;
     }
 
-    /// <summary>It can be earlier than the start of the run.</summary>
+    /// <summary>The start of the search window. It can be earlier than the start of the run.</summary>
     public long From { get; }
 
     public long To { get; }
 
-    /// <summary>The timestamp that a pipeline reads from a line often has only whole seconds.</summary>
+    /// <summary>The start of the run within the window, rounded down, because timestamps parsed from lines often have
+    /// only whole seconds.</summary>
     public long RunFrom => Math.Max(From, _runStartedAt - _runStartedAt % UnixNanoseconds.PerSecond);
 
     public bool Contains(long timestamp) => timestamp >= RunFrom && timestamp < To
         && (timestamp >= _runStartedAt || timestamp == RunFrom);
 
-    /// <returns>The one to quote; null if neither is of the run.</returns>
+    /// <returns>The better quote; null if neither is from the run.</returns>
     public Quote? Choose(Quote? known, Quote? found)
     {
         if (known is not null && !Contains(known.At)) known = null;

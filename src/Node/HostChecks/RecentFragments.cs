@@ -5,11 +5,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>The last log fragments that the node has committed. A container's last lines are often delivered before
-/// its exit is reported, and a node need not have a store. Any thread.</summary>
+/// <summary>Keeps the last log fragments that the node has committed, for quoting. A container's last lines are often
+/// delivered before its exit is reported, and a node need not have a store. Thread-safe.</summary>
 internal sealed class RecentFragments
 {
-    /// <summary>Compressed: some 20,000 lines, which must last from an exit to its report, 2 s later.</summary>
+    /// <summary>The limit on compressed bytes: about 20,000 lines, which must cover the 2 s from an exit to its
+    /// report.</summary>
     private const int BytesMax = 1 << 20;
 
     private const int FragmentsMax = 256;
@@ -18,10 +19,10 @@ internal sealed class RecentFragments
     private readonly Queue<Piece> _pieces = new();
     private int _bytes;
 
-    // From the start, because sources read the history of containers before the first host check.
+    // Enabled from the start, because sources read the history of containers before the first host check.
     private bool _isEnabled = true;
 
-    /// <summary>A node without containers keeps nothing.</summary>
+    /// <summary>Turns buffering on or off. A node without containers needs no buffer.</summary>
     public void SetEnabled(bool isEnabled)
     {
         lock (_gate)
@@ -31,7 +32,7 @@ internal sealed class RecentFragments
         }
     }
 
-    /// <summary>Runs on the committer's loop, so it only copies the bytes.</summary>
+    /// <summary>Buffers a fragment. It runs on the committer's loop, so it only copies the bytes.</summary>
     public void Add(Fragment fragment)
     {
         lock (_gate)

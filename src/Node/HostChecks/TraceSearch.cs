@@ -12,13 +12,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Finds the lines of one instance before an incident, and the one to quote. It reads them after the pipeline
-/// and never from the platform, so that a notification shows nothing that a stage has removed.</summary>
+/// <summary>Finds the lines that one instance logged before an incident, and selects one to quote. It reads lines after
+/// the pipeline, never from the platform, so that a notification shows nothing that a stage has removed.</summary>
 internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
 {
     private readonly QuoteWindow _window = new(reading);
 
-    /// <summary>After <see cref="Find"/>; null if the run has logged nothing.</summary>
+    /// <summary>The line to quote, set by <see cref="Find"/>; null if the run has logged nothing.</summary>
     public Quote? Quote { get; private set; }
 
     private bool IsOfUnit => FindingKind.IsOfUnit(reading.Check);
@@ -51,7 +51,8 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         return filter;
     }
 
-    /// <summary>The labels are the user's choice, so the container's name is preferred to its service.</summary>
+    /// <summary>Builds a filter from the labels that the lines actually have, which the user configures. The
+    /// container's name is preferred to its service.</summary>
     private string? FindFilter(LineCounts counts)
     {
         if (IsOfPod) return $"{CreateTerm("namespace", reading.Project)} {CreateTerm("pod", reading.Workload.Pod)}";
@@ -78,7 +79,8 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         value.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/')
             ? $"{name}={value}" : $"{name}={LogFilter.Quote(value)}";
 
-    /// <summary>Another Compose project can have a service of the same name.</summary>
+    /// <summary>Whether a stream belongs to another container, as when another Compose project has a service of the
+    /// same name.</summary>
     private bool IsOther(LabelSet stream) =>
         reading.Container.Length > 0 && stream.TryGet("container", out var container)
         && container.TrimStart('/') != reading.Container && (IsOfPod || container != reading.Subject);

@@ -5,10 +5,10 @@ namespace Weir.Node.Platform;
 /// <summary>How labels name this host.</summary>
 internal enum HostNameForm
 {
-    /// <summary>As Alloy and Promtail do.</summary>
+    /// <summary>The full host name, as in Alloy and Promtail.</summary>
     Full,
 
-    /// <summary>Cut at the first dot, and regardless of <c>HOSTNAME</c>.</summary>
+    /// <summary>The host name up to its first dot. <c>HOSTNAME</c> is ignored.</summary>
     Short,
 }
 
@@ -20,7 +20,8 @@ internal sealed record HostName(string Value, string Instance)
     /// <summary>The kernel's whole name, as Go's <c>os.Hostname</c> returns it. DNS is not asked.</summary>
     public static string Full => Dns.GetHostName();
 
-    /// <summary>The default name of a node, in every <see cref="HostNameForm"/>.</summary>
+    /// <summary>The host name up to its first dot. It is the default name of a node, whichever
+    /// <see cref="HostNameForm"/> is used.</summary>
     public static string Short => Shorten(Full);
 
     public static HostName Read(HostNameForm form) =>

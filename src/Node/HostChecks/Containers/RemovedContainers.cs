@@ -5,22 +5,22 @@ using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Remembers the containers that were removed without a planned stop or a success, and tells a prune from
-/// a removal on purpose. It has no I/O and no clock. One caller at a time.</summary>
+/// <summary>Remembers the containers that were removed without a planned stop or a successful exit, and distinguishes a
+/// prune from an intentional removal. It uses no I/O and no clock. Not thread-safe.</summary>
 /// <remarks>Docker's event for a prune names no container. It follows the events for the removals.</remarks>
 internal sealed class RemovedContainers(EngineRecord record)
 {
-    /// <summary>How long a pruned container keeps its trouble.</summary>
+    /// <summary>How long the failure of a pruned container is still reported.</summary>
     private const long PrunedMs = TimeSpan.MillisecondsPerHour;
 
-    /// <summary>The evaluator has learned of the removal by then.</summary>
+    /// <summary>How long a removed container is remembered. The evaluator has learned of the removal by then.</summary>
     private const long KeptMs = PrunedMs + 10 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>Between two removals of one prune.</summary>
+    /// <summary>The longest gap between two removals of one prune.</summary>
     private const long RemovalGapMsMax = 5000;
 
-    /// <summary>A prune reports itself at once after its last removal. The next command of a script takes longer.
-    /// </summary>
+    /// <summary>The longest gap between a prune's last removal and its own event. A separate command in a script takes
+    /// longer.</summary>
     private const long PruneGapNsMax = 10 * UnixNanoseconds.PerMillisecond;
 
     private const int RemovedMax = 256;
@@ -31,7 +31,8 @@ internal sealed class RemovedContainers(EngineRecord record)
     private long _lastRemovalAt;
     private long _lastRemovalNs;
 
-    /// <summary>Until then, the removal of a failed container can turn out to be a prune; 0 if none can.</summary>
+    /// <summary>Until this time, the removal of a failed container may still turn out to be part of a prune; 0 if no
+    /// removal is undecided.</summary>
     public long UndecidedUntil => _series.Count > 0 ? _lastRemovalAt + RemovalGapMsMax : 0;
 
     public static bool KeepsTrouble(ContainerRecord removed, long now) =>
@@ -65,7 +66,7 @@ internal sealed class RemovedContainers(EngineRecord record)
 
     public void TakePrune(Message prune, long at)
     {
-        // A container that has written nothing frees no bytes.
+        // A prune that reclaimed no bytes may still have removed a container that had written nothing.
         var hasRemoved = prune.FindAttribute("reclaimed") is not (null or "0")
             || prune.TimeNano - _lastRemovalNs <= PruneGapNsMax;
         if (hasRemoved && at <= UndecidedUntil)
@@ -76,7 +77,8 @@ internal sealed class RemovedContainers(EngineRecord record)
         _series.Clear();
     }
 
-    /// <summary>Forgets those that are too old, and those whose service has started or stopped since.</summary>
+    /// <summary>Forgets the removed containers that are too old, and those whose service has started or stopped
+    /// since.</summary>
     public void Update(long now)
     {
         if (record.Removed.Count == 0) return;
@@ -95,9 +97,9 @@ internal sealed class RemovedContainers(EngineRecord record)
     {
         if (!container.MayBeService() || OutageRules.IsTakenAsMeant(container, now)) return false;
         if (container.HasFailed()) return true;
-        // A brief `docker run --rm` can be gone before its lack of a restart policy is known.
+        // A short-lived `docker run --rm` container can be gone before Weir learns that it has no restart policy.
         if (container.IsUp() || container.Kind != OwnerKind.Compose) return false;
-        // A start that fails has no event, so a created container may have failed unseen.
+        // A failed start has no event, so a created container may have failed unnoticed.
         if (container.Phase == ContainerPhase.Created) return record.Expects(container);
         return isPodman ? container.ExitReason == "crashed" : ServiceRoles.HasEndedByItself(record, container);
     }

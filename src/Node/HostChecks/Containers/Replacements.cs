@@ -3,18 +3,18 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Finds the containers that a deploy has created in place of a running one, and has not started. Compose
-/// first replaces all containers, then starts them in the order of their dependencies, and gives up if one of those
-/// fails. It has no I/O and no clock.</summary>
+/// <summary>Finds the containers that a deploy has created in place of a running one, but has not started. Compose
+/// first replaces all containers, then starts them in dependency order, and gives up if a dependency fails. It uses no
+/// I/O and no clock.</summary>
 internal static class Replacements
 {
-    /// <summary>The <see cref="Outage.Detail"/> of such a container.</summary>
+    /// <summary>The <see cref="Outage.Detail"/> of a replacement container that has not started.</summary>
     public const string State = "created";
 
     /// <summary>Compose starts a container within this time after its last dependency is ready.</summary>
     private const long StartMsMax = TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>Of one container.</summary>
+    /// <summary>The limit on dependencies recorded for one container.</summary>
     private const int DependenciesMax = 64;
 
     public static void NoteDependencies(ContainerRecord container, IDictionary<string, string>? labels)
@@ -24,7 +24,8 @@ internal static class Replacements
             container.Dependencies.Add(ComposeDependency.ReadLabel(labels).Take(DependenciesMax));
     }
 
-    /// <summary>Call it for Docker only: Podman may not report a stop.</summary>
+    /// <summary>Records until when the service of a removed container was wanted. Only for Docker, because Podman may
+    /// not report a stop.</summary>
     public static void NoteRemoval(EngineRecord record, ContainerRecord removed, long at)
     {
         var service = record.FindService(removed.GetServiceKey());
@@ -36,7 +37,8 @@ internal static class Replacements
         else if (wasStopped) service.WantedUntil = Math.Max(service.WantedUntil, removed.PhaseSince);
     }
 
-    /// <summary>Call it before a change of the record, which can end a wait.</summary>
+    /// <summary>Records which replacements still wait for a dependency. Call this before changing the record, because
+    /// the change can end a wait.</summary>
     public static void NoteWaits(EngineRecord record, long at)
     {
         foreach (var container in record.Containers.Values.Where(known => known.IsReplacement))
@@ -45,7 +47,7 @@ internal static class Replacements
         }
     }
 
-    /// <summary>Call it after a change of the record.</summary>
+    /// <summary>Marks the created containers that are replacements. Call this after changing the record.</summary>
     public static void Update(EngineRecord record)
     {
         foreach (var created in record.Containers.Values.Where(known => known.Phase == ContainerPhase.Created))
@@ -55,7 +57,8 @@ internal static class Replacements
         }
     }
 
-    /// <summary>While the container waits, its outage raises no alert and ends none.</summary>
+    /// <summary>Describes the outage of a replacement. While the container waits for a dependency, the outage neither
+    /// raises nor resolves an alert.</summary>
     public static Outage Describe(EngineRecord record, ContainerRecord created, Outage outage)
     {
         var shortfallMs = (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds;
@@ -77,13 +80,13 @@ internal static class Replacements
         // Compose creates the new container before it stops the old one.
         if (created.CreatedAt <= service.WantedUntil) return true;
 
-        // After `down`, only the start of a dependency tells `up` from `create`.
+        // After `compose down`, only the start of a dependency distinguishes `compose up` from `compose create`.
         return ListDependencies(created).SelectMany(dependency => ListContainers(record, created, dependency))
             .Where(ContainerRecords.IsUp).Select(other => other.PhaseSince - created.CreatedAt)
             .Any(delayMs => delayMs is >= 0 and < ServiceHistory.ReplacementWithinMs);
     }
 
-    /// <param name="visited">Compose rejects a cycle, but anyone can set its labels.</param>
+    /// <param name="visited">Guards against cycles. Compose rejects them, but anyone can set the labels.</param>
     private static bool IsWaiting(EngineRecord record, ContainerRecord created, HashSet<ServiceKey> visited)
     {
         if (!visited.Add(created.GetServiceKey())) return false;

@@ -7,11 +7,11 @@ namespace Weir.Node.HostChecks.Containers;
 /// <summary>Asks one engine for its containers.</summary>
 internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
 {
-    /// <summary>The containers whose details one request reads.</summary>
+    /// <summary>The limit on containers inspected for one listing.</summary>
     private const int InspectedMax = 32;
 
     /// <param name="needsDetails">Selects the containers to inspect and measure.</param>
-    /// <returns>Null if the engine has not listed them in time.</returns>
+    /// <returns>Null if the engine has not listed its containers in time.</returns>
     public async Task<List<InstancePart>?> ListAsync(Func<InstancePart, bool> needsDetails)
     {
         using var late = new CancellationTokenSource(HostCheckLimits.ListTimeMax, time);

@@ -7,14 +7,15 @@ namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Keeps the crashes, restarts and failed one-off runs in an <see cref="EngineRecord"/>. It has no I/O and no
 /// clock. One caller at a time.</summary>
-/// <remarks>Events are shown between lines, so they have the engine's time too. Weir may classify an exit only after
-/// the next run has begun to log.</remarks>
+/// <remarks>Events are shown between log lines, so they use the engine's timestamps, as the lines do. Weir may classify
+/// an exit only after the next run has begun to log.</remarks>
 internal sealed class ServiceEvents(EngineRecord record)
 {
-    /// <summary>A crash loop must not displace the events of other services.</summary>
+    /// <summary>The limit on events of one service, so that a crash loop does not displace the events of other
+    /// services.</summary>
     private const int PerServiceMax = 100;
 
-    /// <summary>About 60 KB of the record.</summary>
+    /// <summary>The limit on all events, which take about 60 KB of the record.</summary>
     private const int EventsMax = 1000;
 
     public void NoteRestart(ContainerRecord container, Message start, long at) => Add(new ServiceEvent
@@ -45,7 +46,7 @@ internal sealed class ServiceEvents(EngineRecord record)
     {
         for (var i = 0; i < record.Events.Count; i++)
         {
-            // Other threads may be reading the event.
+            // The event is replaced instead of modified, because other threads may be reading it.
             var known = record.Events[i];
             if (known.IsLastRun && GetKey(known) == key) record.Events[i] = new(known) { IsLastRun = false };
         }

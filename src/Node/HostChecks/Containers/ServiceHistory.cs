@@ -3,17 +3,18 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Keeps the services of an <see cref="EngineRecord"/>: which are expected, and their deploys. It has no I/O
-/// and no clock. One caller at a time.</summary>
+/// <summary>Maintains the services of an <see cref="EngineRecord"/>: which of them are expected to run, and their
+/// deploys. It uses no I/O and no clock. Not thread-safe.</summary>
 internal sealed class ServiceHistory(EngineRecord record)
 {
     /// <summary>How long a service stays expected after the removal of its last container.</summary>
     public const long ReplacementWithinMs = 10 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>Of the services without a container, whose next start may be a deploy.</summary>
+    /// <summary>The limit on remembered services without a container. They are kept because their next start may be a
+    /// deploy.</summary>
     private const int RemovedMax = 256;
 
-    /// <summary>Of the former containers that a deploy names.</summary>
+    /// <summary>The limit on replaced containers that one deploy records.</summary>
     private const int ReplacedMax = 16;
 
     public void NoteRunning(ContainerRecord container, long at)
@@ -75,7 +76,8 @@ internal sealed class ServiceHistory(EngineRecord record)
         service.LastCrashAt = at;
     }
 
-    /// <summary>Adds to a reading what the record knows about its service.</summary>
+    /// <summary>Adds the record's knowledge of the service to a reading: whether its name is ambiguous, and the deploy
+    /// before its crashes.</summary>
     public void AddTo(HostReading reading)
     {
         reading.HasNamesake = record.HasNamesake(reading.Project, reading.Subject);
@@ -91,14 +93,14 @@ internal sealed class ServiceHistory(EngineRecord record)
         .Where(known => known.Value.RemovedAt > 0 && CrashLoop.IsInWindow(known.Value.LastCrashAt, now))
         .Select(known => known.Key).Union(record.Removed.Values.Select(removed => removed.GetServiceKey().Path));
 
-    /// <summary>Notes which services have a container, and forgets what is too old.</summary>
+    /// <summary>Records which services still have a container, and forgets old services and deploys.</summary>
     public void Update(long now)
     {
         var present = record.Containers.Values.Select(container => container.GetServiceKey().Path).ToHashSet();
         foreach (var (key, service) in record.Services)
         {
             service.IsRetired |= service.RemovedAt > 0 && now - service.RemovedAt >= ReplacementWithinMs;
-            // This frees a job that was taken for a server because its first run was interrupted.
+            // This corrects a job that was mistaken for a server because its first run was interrupted.
             if (service.IsRetired && service.Role == ServiceRole.Server) service.Role = ServiceRole.Unknown;
             NoteEndOfReplaced(service, now);
             if (present.Contains(key)) service.RemovedAt = 0;

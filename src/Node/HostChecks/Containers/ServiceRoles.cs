@@ -3,8 +3,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Tells servers from jobs, which Compose does not declare. The first end of a service decides, unless
-/// later runs show that it was an interrupted job.</summary>
+/// <summary>Classifies services as servers or jobs, which Compose does not declare. The way a service first ends
+/// decides, unless later runs show that it was an interrupted job.</summary>
 internal static class ServiceRoles
 {
     public static void NoteExit(EngineRecord record, ContainerRecord container)
@@ -17,7 +17,8 @@ internal static class ServiceRoles
         if (container.ExitReason == "stopped") service.StoppedVersion = container.Version;
     }
 
-    /// <summary>Call it when the container's exit is known not to be part of a shutdown, or to be requested.</summary>
+    /// <summary>Classifies the service by its container's exit. Call this once the exit is known to be requested, or
+    /// not to be part of a shutdown.</summary>
     public static void NoteEnd(EngineRecord record, ContainerRecord container)
     {
         var service = record.FindService(container.GetServiceKey());
@@ -27,7 +28,8 @@ internal static class ServiceRoles
         if (container.ExitReason == "finished") service.Role = ServiceRole.Job;
     }
 
-    /// <summary>A service whose success another one awaits is a job, even if somebody has once stopped it.</summary>
+    /// <summary>Classifies a service as a job if another service waits for its success, even if it was once stopped
+    /// manually.</summary>
     public static void NoteDependencies(EngineRecord record, string project, IDictionary<string, string>? labels)
     {
         foreach (var dependency in ComposeDependency.ReadLabel(labels).Select(ComposeDependency.Parse))
@@ -40,13 +42,14 @@ internal static class ServiceRoles
     public static bool IsServer(EngineRecord record, ContainerRecord container) =>
         container.MayBeService() && record.FindService(container.GetServiceKey())?.Role == ServiceRole.Server;
 
-    /// <summary>Whether it is a server that has exited with 0 unasked. Podman may not report a stop, so the answer
-    /// holds only for Docker.</summary>
+    /// <summary>Whether the container is a server that exited with 0 without being stopped. Podman may not report a
+    /// stop, so the result is valid only for Docker.</summary>
     public static bool HasEndedByItself(EngineRecord record, ContainerRecord container) =>
         container.Phase is ContainerPhase.Stopping or ContainerPhase.Ended && container.ExitReason == "finished"
         && IsServer(record, container) && !IsInterruptedJob(record, container);
 
-    /// <summary>Whether the very version that was stopped has now finished, or two containers in a row have.</summary>
+    /// <summary>Whether a supposed server is really a job: the same version that was once stopped has now finished, or
+    /// two containers in a row have finished.</summary>
     private static bool IsInterruptedJob(EngineRecord record, ContainerRecord container)
     {
         if (container.ExitReason != "finished" || !container.LacksRestartPolicy) return false;

@@ -3,13 +3,13 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Asks systemd whether the host is shutting down. Units then stop containers while Docker still answers.
-/// </summary>
+/// <summary>Asks systemd whether the host is shutting down. During a shutdown, units can stop containers while Docker
+/// still responds.</summary>
 internal static class SystemShutdown
 {
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2);
 
-    /// <param name="socket">Of the system bus.</param>
+    /// <param name="socket">The socket of the D-Bus system bus.</param>
     /// <returns>False on a host without a bus. True if the bus does not answer, because it may have stopped.</returns>
     public static async Task<bool> MayHaveBegunAsync(string? socket, TimeProvider time, CancellationToken cancel)
     {

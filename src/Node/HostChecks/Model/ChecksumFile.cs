@@ -4,15 +4,16 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.HostChecks.Model;
 
-/// <summary>Keeps the record of one platform across restarts, after its CRC-32. One writer at a time.</summary>
-/// <param name="folder">Null keeps nothing.</param>
+/// <summary>Stores the record of one platform in a file, preceded by its CRC-32. Only one thread may write at a
+/// time.</summary>
+/// <param name="folder">The folder of the file; null disables storing.</param>
 internal class ChecksumFile(string? folder, string name)
 {
     private readonly string? _path = folder is null ? null : Path.Combine(folder, name);
     private byte[] _saved = [];
     private volatile string? _error;
 
-    /// <summary>Why the last write has failed; null if it has not.</summary>
+    /// <summary>Why the last write failed; null if it succeeded.</summary>
     public string? Error => _error;
 
     /// <summary>There was a file, but it was damaged or of a later release.</summary>

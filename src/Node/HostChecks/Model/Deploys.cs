@@ -8,15 +8,17 @@ namespace Weir.Node.HostChecks.Model;
 /// since the epoch.</summary>
 internal static class Deploys
 {
-    /// <summary>Of one service.</summary>
+    /// <summary>The limit on deploys kept for one service.</summary>
     public const int CountMax = 20;
 
     public const long KeptMs = 30 * TimeSpan.MillisecondsPerDay;
 
-    /// <summary>What is first seen within this time after a deploy mentions it.</summary>
+    /// <summary>An error or crash that first appears within this time after a deploy is reported together with that
+    /// deploy.</summary>
     public const long MentionedMs = 30 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>Docker notes a start when the process already runs, and alerts round times down to seconds.</summary>
+    /// <summary>How long before its deploy an error may appear. Docker records a start when the process already runs,
+    /// and alerts round times down to seconds.</summary>
     private const long EarlyMsMax = 1500;
 
     private const int ShortIdLength = 12;
@@ -35,18 +37,20 @@ internal static class Deploys
     public static bool IsKnownSame(ServiceVersion? first, ServiceVersion? second) =>
         first is not null && second is not null && IsSame(first, second);
 
-    /// <summary>Checks a deploy from another node.</summary>
+    /// <summary>Validates a deploy received from another node.</summary>
     public static bool IsValid(Deploy deploy) => deploy.From is not null && deploy.To is not null
         && deploy.At > 0 && deploy.At < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <returns>Null if there was none shortly before that time.</returns>
+    /// <returns>The latest deploy shortly before that time; null if there is none.</returns>
     public static Deploy? FindBefore(IEnumerable<Deploy> deploys, long seenAt) => deploys
         .Where(deploy => IsValid(deploy) && seenAt - deploy.At is >= -EarlyMsMax and <= MentionedMs)
         .MaxBy(deploy => deploy.At);
 
-    /// <summary>The last words of a replaced container say nothing about the new version.</summary>
+    /// <summary>Finds the deploy that may have caused an error. The last errors of a replaced container are not
+    /// attributed to the new version.</summary>
     /// <param name="container">The container or pod that has logged the error; "" if that is unknown.</param>
-    /// <returns>Null if there was none shortly before that time, or if the former version may have logged it.</returns>
+    /// <returns>Null if there was no deploy shortly before that time, or if the former version may have logged the
+    /// error.</returns>
     public static Deploy? FindBeforeError(IEnumerable<Deploy> deploys, long seenAt, string container)
     {
         var deploy = FindBefore(deploys, seenAt);
@@ -74,7 +78,7 @@ internal static class Deploys
             : $"changed from {from} ({Shorten(deploy.From.ImageId)}) to {to} ({Shorten(deploy.To.ImageId)})";
     }
 
-    /// <summary>Podman omits the prefix <c>sha256:</c> in some responses.</summary>
+    /// <summary>Shortens a hash, and removes the prefix <c>sha256:</c>, which Podman omits in some responses.</summary>
     private static string Shorten(string? hash)
     {
         var digits = (hash ?? "").Split(':')[^1];

@@ -3,9 +3,9 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.HostChecks.Model;
 
 /// <summary>A kind of finding about a service.</summary>
-/// <param name="Id">In the API. Kinds with the same id share an alert, and differ in their severity.</param>
-/// <param name="Name">Of its alerts.</param>
-/// <param name="Trouble">Of the service, while the alert fires.</param>
+/// <param name="Id">The id in the API. Kinds with the same id share an alert, and differ in their severity.</param>
+/// <param name="Name">The name of the kind's alerts.</param>
+/// <param name="Trouble">The trouble shown for the service while the alert fires.</param>
 internal sealed record FindingKind(HostCheck Check, string Id, string Name, ServiceTrouble Trouble, bool IsCritical)
 {
     public static FindingKind Down { get; } =

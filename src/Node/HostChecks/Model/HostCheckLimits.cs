@@ -1,9 +1,9 @@
 namespace Weir.Node.HostChecks.Model;
 
-/// <summary>The periods and sizes of host checks. All nodes have the same.</summary>
+/// <summary>The periods and size limits of host checks. They are the same on all nodes.</summary>
 internal static class HostCheckLimits
 {
-    /// <summary>Of one check, the worst first.</summary>
+    /// <summary>The limit on readings of one check in a report. The worst are kept.</summary>
     public const int ReadingsMax = 100;
 
     public const int GapsMax = 20;
@@ -11,10 +11,10 @@ internal static class HostCheckLimits
     /// <summary>Characters of a name or a reason.</summary>
     public const int TextLengthMax = 250;
 
-    /// <summary>Certificates that last longer are not reported.</summary>
+    /// <summary>Certificates that remain valid for more days than this are not reported.</summary>
     public const int CertificateDaysMax = 60;
 
-    /// <summary>In the list of one platform.</summary>
+    /// <summary>The limit on instances that one platform lists.</summary>
     public const int InstancesMax = 2000;
 
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
@@ -22,7 +22,7 @@ internal static class HostCheckLimits
     /// <summary>How long a platform may take to list its instances.</summary>
     public static readonly TimeSpan ListTimeMax = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a crash counts.</summary>
+    /// <summary>How long a crash counts towards a crash loop.</summary>
     public static readonly TimeSpan CrashWindow = TimeSpan.FromMinutes(10);
 
     /// <summary>How long after a crash a service without a running container is down.</summary>
@@ -34,9 +34,10 @@ internal static class HostCheckLimits
     /// <summary>How long a pod may be unable to start, and how long pods that were ready may be unready.</summary>
     public static readonly TimeSpan BrokenPodAfter = TimeSpan.FromMinutes(2);
 
-    /// <summary>How long a wanted instance may not work, as while it waits for an autoscaler.</summary>
+    /// <summary>How long an instance that should run may fail to work before it is a finding, for example while it
+    /// waits for an autoscaler.</summary>
     public static readonly TimeSpan ShortfallAfter = TimeSpan.FromMinutes(15);
 
-    /// <summary>How long a kill for lack of memory counts.</summary>
+    /// <summary>How long an out-of-memory kill counts towards a finding.</summary>
     public static readonly TimeSpan KillWindow = TimeSpan.FromMinutes(30);
 }

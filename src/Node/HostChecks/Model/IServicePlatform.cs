@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.HostChecks.Model;
 
-/// <summary>Watches something that runs services, such as a container engine. It reports conditions, and leaves
-/// their meaning to <see cref="ServiceJudge"/>. Any thread.</summary>
+/// <summary>Watches a system that runs services, such as a container engine. It reports conditions, and leaves their
+/// interpretation to <see cref="ServiceJudge"/>. Thread-safe.</summary>
 internal interface IServicePlatform
 {
     PlatformKind Kind { get; }
@@ -13,12 +13,12 @@ internal interface IServicePlatform
     /// <summary>Whether the platform has answered since this watch began.</summary>
     bool HasConnected { get; }
 
-    /// <summary>The Kubernetes namespaces to which it is limited; empty for all.</summary>
+    /// <summary>The Kubernetes namespaces to which the watch is limited; empty for all.</summary>
     IReadOnlyList<string> Namespaces => [];
 
     Task RunAsync(CancellationToken cancel);
 
-    /// <summary>Returns its part of the host's report, without I/O.</summary>
+    /// <summary>Returns the platform's part of the host report, without I/O.</summary>
     HostReport Read();
 
     /// <returns>When the report can next change without any event; null if it cannot.</returns>
@@ -29,29 +29,30 @@ internal interface IServicePlatform
     /// </returns>
     Task<List<InstancePart>?> ListAsync(Func<InstancePart, bool> needsDetails);
 
-    /// <summary>Waits until it knows the changes that were made before the call, so that a check does not judge the
-    /// state before a deploy.</summary>
+    /// <summary>Waits until the watch has seen the changes made before the call, so that a check does not judge the
+    /// state from before a deploy.</summary>
     /// <param name="name">As in <c>weir services NAME</c>.</param>
     /// <returns>False if it has not caught up within <see cref="HostCheckLimits.ListTimeMax"/>.</returns>
     Task<bool> CatchUpAsync(string name) => Task.FromResult(true);
 
-    /// <returns>The caller must not change them.</returns>
+    /// <returns>The recorded deploys. The caller must not modify them.</returns>
     List<Deploy> ListDeploys() => [];
 
     /// <inheritdoc cref="ListDeploys"/>
     List<ServiceEvent> ListEvents() => [];
 
-    /// <summary>The problems of Weir itself that it has found, as of the last <see cref="Read"/>.</summary>
+    /// <summary>Lists the faults of Weir itself that the watch has found, as of the last <see cref="Read"/>.</summary>
     List<Fault> ListFaults() => [];
 
-    /// <summary>Names its instances, without I/O, for the checks that run while this node is away.</summary>
-    /// <returns>Null if it may run any.</returns>
+    /// <summary>Lists the names of the platform's instances without I/O. Checks use them while this node is
+    /// unreachable.</summary>
+    /// <returns>Null if the names are unknown, so that any instance may run here.</returns>
     List<(ServiceKey Service, string Instance)>? ListNames() => null;
 }
 
-/// <summary>What a node gives to its platforms.</summary>
+/// <summary>The facilities that a node provides to its platforms.</summary>
 /// <param name="Changed">The platform sets it when its report has changed.</param>
-/// <param name="Folder">Keeps records across restarts; null keeps them only in memory.</param>
+/// <param name="Folder">The folder in which records survive restarts; null keeps them only in memory.</param>
 /// <param name="Deployed">The platform calls it at once when there may be a new deploy.</param>
 internal sealed record PlatformContext(Signal Changed, TimeProvider Time, string? Folder, Action Deployed)
 {

@@ -8,13 +8,13 @@ namespace Weir.Node.HostChecks.Model;
 internal sealed record Outage(
     PlatformKind Platform, ServiceKey Service, string Instance, ServiceCondition Condition, long Since)
 {
-    /// <summary>If false, it raises no alert and ends none.</summary>
+    /// <summary>If false, the outage neither raises nor resolves an alert.</summary>
     public bool IsAnnounced { get; init; } = true;
 
     /// <summary>The instance no longer exists.</summary>
     public bool IsPruned { get; init; }
 
-    /// <summary>Such as the exit code.</summary>
+    /// <summary>A short detail, such as the exit code.</summary>
     public string Detail { get; init; } = "";
 
     /// <summary>The platform's own explanation.</summary>
@@ -23,7 +23,7 @@ internal sealed record Outage(
     /// <summary>The number of failures.</summary>
     public int Count { get; init; } = 1;
 
-    /// <summary>The first failure; 0 if no log line can explain the outage.</summary>
+    /// <summary>The time of the first failure; 0 if no log line can explain the outage.</summary>
     public long FirstAt { get; init; }
 
     public long LastAt { get; init; }

@@ -8,26 +8,27 @@ internal enum CheckResult : byte
     Up,
     Finished,
 
-    /// <summary>It fails the check only if nothing else runs.</summary>
+    /// <summary>The instance fails the check only if no other instance runs.</summary>
     Stopped,
 
-    /// <summary>The result is unknown until it has started.</summary>
+    /// <summary>The result is unknown until the instance has started.</summary>
     Pending,
     Unknown,
 
-    /// <summary>It fails the check, unless it recovers during the wait.</summary>
+    /// <summary>The instance fails the check, unless it recovers while the check waits.</summary>
     Failing,
 
-    /// <summary>It fails the check, and ends the wait.</summary>
+    /// <summary>The instance fails the check, and the check stops waiting.</summary>
     Failed,
 }
 
-/// <param name="Word">In the API. Conditions that share a word have the same result in a check.</param>
+/// <param name="Word">The condition's name in the API. Conditions that share a name have the same result in a
+/// check.</param>
 internal sealed record ServiceVerdict(
     ServiceCondition Condition, string Word, ServiceTrouble Trouble, CheckResult Check);
 
-/// <summary>Turns the conditions of all platforms into the trouble in the list, the result of a check, and the
-/// finding. It is pure.</summary>
+/// <summary>Maps the conditions of all platforms to the trouble shown by <c>weir services</c>, the result of its check,
+/// and the finding. Has no side effects.</summary>
 internal static class ServiceJudge
 {
     public const long Never = long.MaxValue;
@@ -64,7 +65,8 @@ internal static class ServiceJudge
         new(ServiceCondition.PartDown, "failed", ServiceTrouble.None, CheckResult.Failed),
     ];
 
-    /// <summary>A condition of a later release counts as unspecified.</summary>
+    /// <summary>Returns the verdict for a condition. An unknown condition from a later release counts as
+    /// unspecified.</summary>
     public static ServiceVerdict Judge(ServiceCondition condition) =>
         Array.Find(Verdicts, verdict => verdict.Condition == condition) ?? Verdicts[0];
 
@@ -79,7 +81,7 @@ internal static class ServiceJudge
         return isLeftover ? ServiceTrouble.None : Judge(instance.Condition).Trouble;
     }
 
-    /// <returns>When it becomes a finding, or <see cref="Never"/>.</returns>
+    /// <returns>When the outage becomes a finding, or <see cref="Never"/>.</returns>
     public static long GetAlertAt(Outage outage)
     {
         var delay = FindRule(outage).Delay;
@@ -87,11 +89,12 @@ internal static class ServiceJudge
         return outage.Since + (long)delay.Value.TotalMilliseconds;
     }
 
-    /// <summary>Whether a wanted instance that has not worked since then is in trouble.</summary>
+    /// <summary>Whether an instance that has not worked since that time has been failing long enough to be
+    /// reported.</summary>
     public static bool IsLasting(long since, long now) =>
         now - since >= HostCheckLimits.ShortfallAfter.TotalMilliseconds;
 
-    /// <returns>Null if none of them becomes a finding after that time.</returns>
+    /// <returns>When the next outage becomes a finding; null if none does after that time.</returns>
     public static DateTimeOffset? FindNextAlert(IEnumerable<Outage> outages, DateTimeOffset after) =>
         FindNext(outages.Select(GetAlertAt), after);
 
@@ -100,7 +103,8 @@ internal static class ServiceJudge
         .Where(at => at > after.ToUnixTimeMilliseconds() && at != Never)
         .Min(at => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(at));
 
-    /// <summary>Until the alert is due, the reading is unknown, which raises no alert and ends none.</summary>
+    /// <summary>Converts an outage to a reading. Until its alert is due, the reading is unknown, which neither raises
+    /// nor resolves an alert.</summary>
     public static HostReading CreateReading(Outage outage, long now, bool isConnected)
     {
         var rule = FindRule(outage);
@@ -114,8 +118,8 @@ internal static class ServiceJudge
         };
     }
 
-    /// <summary>An outage that a platform reports is a finding if it lasts. A known cause only makes that sooner.
-    /// </summary>
+    /// <summary>Returns the finding and the delay for an outage. Any outage becomes a finding if it lasts; a known
+    /// cause only shortens the delay.</summary>
     private static FindingRule FindRule(Outage outage) =>
         FindKnownCause(outage) ?? new FindingRule(GetShortfallKind(outage), HostCheckLimits.ShortfallAfter);
 

@@ -4,6 +4,6 @@ namespace Weir.Node.HostChecks.Model;
 /// <param name="Scope">A Compose project or a namespace; "" for none.</param>
 internal readonly record struct ServiceKey(string Scope, string Name)
 {
-    /// <summary>As users write it, and as records store it.</summary>
+    /// <summary>The key as <c>scope/name</c>, the form that users write and that records store.</summary>
     public string Path => $"{Scope}/{Name}";
 }

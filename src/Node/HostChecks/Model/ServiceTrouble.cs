@@ -1,6 +1,6 @@
 namespace Weir.Node.HostChecks.Model;
 
-/// <summary>What the list of services shows as wrong, the worst first.</summary>
+/// <summary>The kinds of trouble that <c>weir services</c> shows, ordered from the worst.</summary>
 internal enum ServiceTrouble : byte
 {
     Down, Failed, FailedToStart, NotBack, Crashing, Crashed, Stuck, Ended, OutOfMemory, Unhealthy, None,
@@ -27,6 +27,6 @@ internal static class TroubleWords
         _ => "",
     };
 
-    /// <returns>Null for a word of a later release.</returns>
+    /// <returns>Null for an unknown word, as from a later release.</returns>
     public static ServiceTrouble? Parse(string word) => ByWord.TryGetValue(word, out var trouble) ? trouble : null;
 }

@@ -1,7 +1,7 @@
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>Recognizes what systemd logs about a unit. Those lines can have the unit's labels and come after its own,
-/// but they do not explain its failure.</summary>
+/// <summary>Recognizes the lines that systemd itself logs about a unit. They can have the unit's labels and follow the
+/// unit's own lines, but do not explain its failure.</summary>
 internal static class ManagerLines
 {
     private static readonly string[] JobPhrases =
@@ -12,15 +12,16 @@ internal static class ManagerLines
         "dmesg(1) may have more information",
     ];
 
-    /// <summary>The program has not run then, so only systemd can name the cause.</summary>
+    /// <summary>Messages for failures before the program has run, whose cause only systemd can name.</summary>
     private static readonly string[] StartFailures = ["Failed at step ", "Failed to load environment files"];
 
-    /// <summary>Such as "Failed to start nginx.service - A web server." A program's own has a cause after a colon.
-    /// </summary>
+    /// <summary>Whether a line is a systemd job message such as "Failed to start nginx.service - A web server." A
+    /// program's own message has a cause after a colon.</summary>
     public static bool IsAboutJob(string line) => line.EndsWith('.') && !line.Contains(": ", StringComparison.Ordinal)
         && Array.Exists(JobPhrases, phrase => line.StartsWith(phrase, StringComparison.Ordinal));
 
-    /// <summary>Also such as "nginx.service: Failed with result 'exit-code'."</summary>
+    /// <summary>Whether a line is a job message, or a status message such as "nginx.service: Failed with result
+    /// 'exit-code'." Failures before the program ran do not count.</summary>
     public static bool IsAbout(string unit, string line)
     {
         if (!line.StartsWith($"{unit}: ", StringComparison.Ordinal)) return IsAboutJob(line);

@@ -2,25 +2,26 @@ using Weir.Node.HostChecks.Model;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>Finds out why systemd has not tried to start an enabled unit in this boot. systemd keeps no trace of that,
-/// so the reason comes from the units around it.</summary>
+/// <summary>Finds out why systemd has not tried to start an enabled unit in this boot. systemd keeps no record of that,
+/// so the reason is inferred from related units.</summary>
 /// <param name="readAsync">Returns the properties of a unit, or null.</param>
 internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<UnitProperties?>> readAsync)
 {
-    /// <summary>The units that are read to follow one kind of dependency.</summary>
+    /// <summary>The limit on units read to follow one kind of dependency.</summary>
     public const int RequirementsMax = 32;
 
-    /// <summary>The units that are read to find an ordering cycle.</summary>
+    /// <summary>The limit on units read to find an ordering cycle.</summary>
     private const int SuccessorsMax = 128;
 
-    /// <summary>A unit can be enabled for a target that is not part of a boot, such as <c>suspend.target</c>.</summary>
+    /// <summary>Whether systemd has tried to start a unit that wants this one. A unit can be enabled for a target that
+    /// is not part of a boot, such as <c>suspend.target</c>.</summary>
     public Task<bool> IsWantedAsync() => WasAnyTriedAsync(unit.Dependents);
 
     public async Task<UnitSnapshot> ExplainAsync(UnitSnapshot snapshot)
     {
         if (!await IsWantedAsync()) return snapshot;
         if (await HasFailedRequirementAsync(unit, [])) return snapshot with { IsBlocked = true };
-        // A display manager takes the place of a getty in this way.
+        // A conflicting unit was started instead, as when a display manager replaces a getty.
         if (await WasAnyTriedAsync(unit.Rivals)) return snapshot;
         var cycle = await FindCycleAsync(snapshot.Name);
         var reason = cycle is null ? "although it is enabled and ran before" : $"because of an ordering cycle: {cycle}";
@@ -46,7 +47,7 @@ internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<Unit
             var required = await readAsync(name);
             if (required?.State == UnitState.Failed) return true;
             if (required?.IsUntried != true) continue;
-            // A device never reads "failed": only the wait for it times out.
+            // A device unit never has the state "failed": only the wait for it times out.
             if (name.EndsWith(".device", StringComparison.Ordinal)) return true;
             if (await HasFailedRequirementAsync(required, visited)) return true;
         }
@@ -54,7 +55,8 @@ internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<Unit
         return false;
     }
 
-    /// <summary>systemd breaks an ordering cycle by dropping the start of one of its units.</summary>
+    /// <summary>Describes an ordering cycle that includes the unit, or returns null. systemd breaks such a cycle by not
+    /// starting one of its units.</summary>
     private async Task<string?> FindCycleAsync(string name)
     {
         var pending = new Queue<(UnitProperties Unit, string Path)>([(unit, name)]);

@@ -10,7 +10,8 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
 {
     private const string ManagerPath = "/org/freedesktop/systemd1";
 
-    /// <summary>The default of systemd's own clients. It does not answer during a reload.</summary>
+    /// <summary>The call timeout, which is the default of systemd's own clients. systemd does not respond during a
+    /// reload.</summary>
     private static readonly TimeSpan CallTimeMax = TimeSpan.FromSeconds(25);
 
     private readonly SystemBus _bus = new(socket, SystemdSignals.Service);
@@ -25,8 +26,8 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         if (!isSubscribed) throw new IOException("systemd rejected the subscription to its signals");
     }
 
-    /// <summary>A shutdown stops all units, and some fail on the way. It counts as a lost connection, so that the
-    /// record keeps what ran before.</summary>
+    /// <summary>Throws if the host is shutting down. A shutdown stops all units, and some fail on the way, so it is
+    /// treated as a lost connection, and the record keeps the earlier state.</summary>
     public async Task EnsureRunningAsync(CancellationToken cancel)
     {
         var state = await GetAsync("SystemState", VariantValueType.String, cancel);
@@ -136,8 +137,8 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         return listening;
     }
 
-    /// <summary>systemd stops a bound unit, and those that require it, with jobs that look like an operator's.
-    /// </summary>
+    /// <summary>Whether the unit was stopped because a unit that it is bound to failed. systemd stops bound units, and
+    /// those that require them, with jobs that look like an operator's.</summary>
     private async Task<bool> HasLostBindingAsync(UnitProperties stopped, CancellationToken cancel)
     {
         var pending = new Queue<UnitProperties>([stopped]);
@@ -157,7 +158,8 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         return false;
     }
 
-    /// <summary>The empty interface stands for all of them, so the properties are of one instant.</summary>
+    /// <summary>Reads all properties of a unit in one call, so that they are consistent. The empty interface name
+    /// selects all interfaces.</summary>
     private Task<UnitProperties?> ReadPropertiesAsync(string unit, CancellationToken cancel) => _bus.CallAsync(
             UnitPaths.Format(unit), SystemdSignals.PropertiesInterface, "GetAll", [""],
             (answer, _) => new UnitProperties(answer.GetBodyReader().ReadDictionaryOfStringToVariantValue()), cancel)

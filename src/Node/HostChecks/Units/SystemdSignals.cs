@@ -84,7 +84,8 @@ internal sealed class SystemdSignals
         Add(new UnitSignal.Changed(unit, new UnitProperties(values).ReadStatus()));
     }
 
-    /// <summary>systemd also signals each connection of some sockets, each run of a timer, and each reload.</summary>
+    /// <summary>Queues a trigger's change only if its state differs, because systemd also signals each connection of
+    /// some sockets, each run of a timer, and each reload.</summary>
     private void ReceiveTriggerChange(string trigger, UnitProperties properties)
     {
         var state = properties.IsActive ? UnitState.Running : properties.State;

@@ -2,15 +2,16 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>Records why an enabled unit is inactive although nobody stopped it. systemd sees no failure in that, and
-/// does not try to start it. It has no I/O and no clock.</summary>
+/// <summary>Records why an enabled unit is inactive although nobody stopped it. systemd does not treat that as a
+/// failure, and does not try to start the unit. It uses no I/O and no clock.</summary>
 /// <param name="now">Milliseconds since the epoch.</param>
 internal readonly struct UnitAbsences(UnitRecord unit, UnitFacts status, UnitSetup setup, long now)
 {
-    /// <summary>Some tasks of a boot are no oneshots, such as Ubuntu's dmesg.service. They end much sooner.</summary>
+    /// <summary>The run time from which a unit counts as a server. Some boot tasks are not oneshot units, such as
+    /// Ubuntu's dmesg.service, but they end much sooner.</summary>
     private const long ServerMsMin = TimeSpan.MillisecondsPerHour;
 
-    /// <summary>Call it for a unit that should have come back after a boot.</summary>
+    /// <summary>Records the absence of a unit that should have started again after a boot.</summary>
     /// <param name="omission">See <see cref="UnitSnapshot.Omission"/>.</param>
     public void NoteBoot(string? omission)
     {
@@ -22,7 +23,7 @@ internal readonly struct UnitAbsences(UnitRecord unit, UnitFacts status, UnitSet
         };
     }
 
-    /// <summary>Call it when a server has ended by itself, with a result that systemd counts as a success.</summary>
+    /// <summary>Records that a server has ended by itself, with a result that systemd counts as a success.</summary>
     public void NoteEnd()
     {
         // The unit of a JVM often has SuccessExitStatus=143.
@@ -43,7 +44,7 @@ internal readonly struct UnitAbsences(UnitRecord unit, UnitFacts status, UnitSet
         // A job is a request to start or stop it, so `systemctl stop` dismisses an absence.
         var isLeftDown = status.State == UnitState.Inactive && !status.HasJob && setup.IsEnabled;
         var hasLoadError = setup.LoadError.Length > 0;
-        // systemd takes a file without ExecStart for that of a oneshot.
+        // systemd treats a unit file without ExecStart as a oneshot.
         var mayBeServer = hasLoadError ? !setup.IsOnDemand : setup.IsServer;
         if (!isLeftDown || !mayBeServer || status.Run != unit.Absence?.Run) unit.Absence = null;
 

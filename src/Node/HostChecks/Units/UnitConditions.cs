@@ -5,21 +5,24 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>Describes one unit in the terms of the service model. It is pure.</summary>
-/// <param name="status">Null if systemd has not reported it since the start, as is the setup.</param>
+/// <summary>Describes one systemd unit in the terms of the service model. Has no side effects.</summary>
+/// <param name="status">Null, like the setup, if systemd has not reported the unit since Weir started.</param>
 /// <param name="now">Milliseconds since the epoch.</param>
 internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts? status, UnitSetup? setup, long now)
 {
-    /// <summary>A script or an operator may start a unit this long after the boot.</summary>
+    /// <summary>How long after a boot a unit is still awaited, because a script or an operator may start it
+    /// late.</summary>
     private const long ReturnMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
     private long LastAt => Math.Max(unit.Failure?.LastAt ?? 0, unit.Crashes.LastOrDefault());
 
-    /// <summary>A loop that systemd has given up is no recovery, so it lasts as long as the failure.</summary>
+    /// <summary>Whether the unit is in a crash loop. If systemd gives up restarting it, that is no recovery, so the
+    /// loop lasts as long as the failure.</summary>
     private bool IsInCrashLoop => unit.IsInCrashLoop && (IsDown || CrashLoop.IsInWindow(LastAt, now));
 
-    /// <summary>Otherwise somebody has started this run, and the exits before a deploy must not fail its check. systemd
-    /// keeps its count if that request comes during the delay of a restart.</summary>
+    /// <summary>Whether systemd started the current run automatically. If not, somebody requested it, and the exits
+    /// before a deploy must not fail its check. systemd keeps its restart count if the request comes during a restart
+    /// delay.</summary>
     private bool WasRestartedBySystemd => status?.Restarts > unit.RestartsAtExit;
 
     private bool KeepsEnding => unit.WasBrief && (status?.State == UnitState.AutoRestart
@@ -32,7 +35,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
 
     private string LoadCause => $"systemd cannot load its file: {setup?.LoadError}".TrimEnd(':', ' ');
 
-    /// <summary>It is enabled and inactive, and that becomes a finding.</summary>
+    /// <summary>Whether the unit is enabled but inactive for a reason that becomes a finding.</summary>
     private bool IsLeftDown =>
         unit.LoadFailure is not null || unit.Absence?.Kind is UnitAbsenceKind.NotStarted or UnitAbsenceKind.Killed;
 
@@ -83,12 +86,12 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             {
                 Cause = unit.Failure is null ? Cause : $"{Cause}; systemd no longer restarts it",
                 Count = Math.Max(unit.Crashes.Count, CrashLoop.CrashesMin),
-                // The finding is sent at once, when the lines of the latest run may still be on their way.
+                // The finding is sent at once, when the lines of the latest run may not have arrived yet.
                 RunStartedAt = unit.PreviousRunStartedAt > 0 ? unit.PreviousRunStartedAt : unit.RunStartedAt,
             };
         }
 
-        // They all raise UnitFailed. Of those that are due, the first explains most.
+        // All these outages raise UnitFailed. Of those that are due, the first in the list is the most informative.
         var earliest = now;
         return ListFailures().MinBy(outage => Math.Max(earliest, ServiceJudge.GetAlertAt(outage)));
     }
@@ -176,10 +179,12 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             IsAnnounced = !downtime.IsInherited, Detail = UnitRemedy.NotRunning,
         };
 
-    /// <summary>After the clock was set back, a finding must not wait until it has caught up.</summary>
+    /// <summary>Creates an outage. A start time in the future, after the clock was set back, is reset so that the
+    /// finding does not wait for the clock.</summary>
     private Outage CreateOutage(ServiceCondition condition, long since)
     {
-        // A slow start is no failure yet, and a boot is when clocks are corrected.
+        // A stalled unit is exempt, because a slow start is no failure yet, and clocks are often corrected during a
+        // boot.
         var beganAt = since > now && condition != ServiceCondition.Stalled ? 0 : since;
         return new Outage(PlatformKind.Systemd, new ServiceKey("", name), name, condition, beganAt)
         {
@@ -190,8 +195,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         };
     }
 
-    /// <summary>By default, systemd restarts a unit within 100 ms, and the lines of that run must not be quoted.
-    /// </summary>
+    /// <summary>Returns when the next run began, so that its lines are not quoted. By default, systemd restarts a unit
+    /// within 100 ms.</summary>
     /// <returns>0 unless another run has begun just after the last failure.</returns>
     private long FindNextRunStart()
     {

@@ -3,13 +3,13 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>Records since when a wanted unit has not worked, although systemd does not show it as failed. It has no
-/// I/O and no clock.</summary>
+/// <summary>Records since when a unit that should run has not worked, although systemd does not show it as failed. It
+/// uses no I/O and no clock.</summary>
 /// <param name="now">Milliseconds since the epoch.</param>
 internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSetup setup, long now)
 {
-    /// <summary>Whether systemd is trying to get it running. A job may take any time, and so may a requested stop.
-    /// </summary>
+    /// <summary>Whether systemd is trying to get the unit running. Units that run to completion, and requested stops,
+    /// do not count, because they may take any time.</summary>
     private bool IsWanted => status.State switch
     {
         UnitState.Running or UnitState.Exited => false,
@@ -27,7 +27,7 @@ internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSe
     public static bool HasRecovered(UnitFacts status, long now) =>
         status.State == UnitState.Running && now - status.ActiveSince >= CrashLoop.WindowMs;
 
-    /// <summary>Call it after the phase was updated.</summary>
+    /// <summary>Updates the unit's downtimes. Call this after its phase was updated.</summary>
     public void Update()
     {
         // Queuing a job does not change the state, which may be months old.
@@ -36,7 +36,8 @@ internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSe
         if (status.State == UnitState.Activating && unit.Shortfall?.IsInherited == true)
             unit.Shortfall = new UnitDowntime { Since = GetChangeTime(status) };
 
-        // In a container, journald runs well although its audit socket has failed.
+        // A failed trigger matters only while the unit is inactive. In a container, journald works although its audit
+        // socket has failed.
         if (setup.Trigger?.HasFailed != true || status.IsActive) unit.TriggerFailure = null;
         else unit.TriggerFailure ??= new UnitDowntime { Since = GetChangeTime(setup.Trigger.Status, status) };
 

@@ -49,7 +49,8 @@ internal sealed class UnitParts(
         whole.Remedy = worst.Remedy;
     }
 
-    /// <summary>fail2ban is <c>PartOf</c> the firewall only to restart with it, so its stop does not count.</summary>
+    /// <summary>Whether a part is a server that the whole unit starts, so that its stop counts. fail2ban, for example,
+    /// is <c>PartOf</c> the firewall only to restart with it, and does not count.</summary>
     private bool IsServerOf(InstancePart whole, InstancePart part)
     {
         var setup = setups[part.Name];

@@ -8,7 +8,7 @@ internal static class UnitPaths
 {
     private const string Prefix = "/org/freedesktop/systemd1/unit/";
 
-    /// <param name="unit">systemd allows only ASCII in names.</param>
+    /// <param name="unit">The unit's name, which systemd limits to ASCII.</param>
     public static string Format(string unit) => Prefix + string.Concat(
         unit.Select(letter => char.IsAsciiLetterOrDigit(letter) ? $"{letter}" : $"_{(int)letter:x2}"));
 

@@ -23,7 +23,8 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         _ => UnitState.Unknown,
     };
 
-    /// <summary>Unlike <see cref="State"/>, it also applies to sockets and targets.</summary>
+    /// <summary>Whether the unit is active. Unlike <see cref="State"/>, this also works for sockets and
+    /// targets.</summary>
     public bool IsActive => GetText("ActiveState") is "active" or "reloading" or "refreshing";
 
     public string LoadError => LoadedUnit.IsLoadError(GetText("LoadState")) ? GetText("LoadState") : "";
@@ -34,38 +35,38 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
 
     public IEnumerable<string> Activated => ListUnits("Triggers");
 
-    /// <summary>The units whose end stops it, whatever the reason.</summary>
+    /// <summary>The units whose end stops this unit, whatever the reason.</summary>
     public IEnumerable<string> Bindings => ListUnits("BindsTo");
 
-    /// <summary>The units whose stop also stops it.</summary>
+    /// <summary>The units whose stop also stops this unit.</summary>
     public IEnumerable<string> StoppedWith => Requirements.Union(ListUnits("PartOf"));
 
-    /// <summary>It has been active in this boot, and no longer is.</summary>
+    /// <summary>The unit has been active in this boot, and no longer is.</summary>
     public bool HasLeftActive => !IsActive && LeftActiveAt > 0;
 
     public bool HasJob => TryGet("Job", VariantValueType.Struct, out var job) && job.GetItem(0).GetUInt32() != 0;
 
-    /// <summary>systemd has not tried to start it in this boot, and is not about to.</summary>
+    /// <summary>systemd has not tried to start the unit in this boot, and is not about to.</summary>
     public bool IsUntried => State == UnitState.Inactive && !HasJob
         && GetNumber("InactiveExitTimestampMonotonic") == 0 && GetNumber("ConditionTimestampMonotonic") == 0;
 
-    /// <summary>The units without which it does not start.</summary>
+    /// <summary>The units without which this unit does not start.</summary>
     public IEnumerable<string> Requirements => ListUnits("Requires", "Requisite", "BindsTo");
 
-    /// <summary>The units whose start also starts it.</summary>
+    /// <summary>The units whose start also starts this unit.</summary>
     public IEnumerable<string> Dependents => ListUnits("WantedBy", "RequiredBy", "BoundBy", "UpheldBy");
 
-    /// <summary>The units that do not run while it does.</summary>
+    /// <summary>The units that conflict with this unit, and so cannot run at the same time.</summary>
     public IEnumerable<string> Rivals => ListUnits("Conflicts", "ConflictedBy");
 
-    /// <summary>The units whose start waits for its own.</summary>
+    /// <summary>The units that are ordered to start after this unit.</summary>
     public IEnumerable<string> Successors => ListUnits("Before");
 
     private long EnteredActiveAt => GetNumber("ActiveEnterTimestampMonotonic");
 
     private long LeftActiveAt => GetNumber("ActiveExitTimestampMonotonic");
 
-    /// <summary>Whether it has ended with a failure during the last run of that unit.</summary>
+    /// <summary>Whether this unit ended with a failure during the last run of the dependent unit.</summary>
     public bool HasFailedDuring(UnitProperties dependent)
     {
         if (LeftActiveAt < dependent.EnteredActiveAt || LeftActiveAt > dependent.LeftActiveAt) return false;
@@ -104,7 +105,8 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         var isOnDemand = triggers.Count > 0 || GetText("BusName").Length > 0;
         var canBeActivated = isOnDemand || Dependents.Any();
         var runtimeMs = GetNumber("RuntimeMaxUSec") / TimeSpan.MicrosecondsPerMillisecond;
-        // A timer can also delay the start of a server, which never ends with a success.
+        // A unit with a timer can still be a server, whose start the timer only delays, and which never ends with a
+        // success.
         var isServer = GetText("Restart") == "always" || GetText("Type") is "notify" or "notify-reload" or "dbus";
         var isMount = LoadedUnit.IsMount(GetText("Id"));
         var fileState = isMount ? "" : GetText("UnitFileState");
@@ -131,8 +133,9 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         };
     }
 
-    /// <summary>The main process starts after <c>ExecStartPre</c>. The other two times also move after the end of a
-    /// run: when the wait for a restart begins, and when the start limit rejects a start.</summary>
+    /// <summary>Returns when the latest run began. The main process starts only after <c>ExecStartPre</c>. The other
+    /// two timestamps also change after a run has ended: when a restart delay begins, and when the start limit rejects
+    /// a start.</summary>
     private long FindRunStart()
     {
         var triedAt = Math.Max(GetNumber("InactiveExitTimestamp"), GetNumber("ConditionTimestamp"));
@@ -140,8 +143,8 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         return mainAt > 0 ? Math.Min(triedAt, mainAt) : triedAt;
     }
 
-    /// <summary>A command is "sasbttttuii": its path, its arguments, whether it may fail, and last its status.
-    /// </summary>
+    /// <summary>Returns the path of a command that systemd could not execute, or null. A command has the D-Bus
+    /// signature "sasbttttuii": its path, its arguments, whether it may fail, and at the end its status.</summary>
     private string? FindFailedProgram(string name)
     {
         if (!TryGet(name, VariantValueType.Array, out var commands)) return null;

@@ -2,24 +2,26 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>What to do about a unit, for its row and for its finding.</summary>
+/// <summary>Writes the remedies for a unit, which appear in its row in <c>weir services</c> and in its
+/// finding.</summary>
 internal static class UnitRemedy
 {
-    /// <summary>Replaces the result of a failure that only Weir remembers. <c>systemctl reset-failed</c> then changes
-    /// nothing in systemd, so Weir cannot see it.</summary>
+    /// <summary>A pseudo result for a failure from an earlier boot, which only Weir remembers. <c>systemctl
+    /// reset-failed</c> then changes nothing in systemd, so Weir cannot notice it.</summary>
     public const string EarlierBoot = "earlier-boot";
 
-    /// <summary>Replaces the result while systemd is still trying to run the unit, and has no failure to reset.
-    /// </summary>
+    /// <summary>A pseudo result for a unit that systemd is still trying to run, so that there is no failure to
+    /// reset.</summary>
     public const string NotRunning = "not-running";
 
-    /// <summary>Replaces the result of an enabled unit whose file systemd rejects.</summary>
+    /// <summary>A pseudo result for an enabled unit whose file systemd rejects.</summary>
     public const string Unloadable = "unloadable";
 
-    /// <summary>Replaces the result of an enabled server that is inactive although nobody stopped it.</summary>
+    /// <summary>A pseudo result for an enabled server that is inactive although nobody stopped it.</summary>
     public const string LeftDown = "left-down";
 
-    /// <summary>The fix is often an edit of the unit file or of fstab, which systemd does not read by itself.</summary>
+    /// <summary>The prefix of most remedies, because the fix is often an edit of the unit file or of fstab, which
+    /// systemd does not reread by itself.</summary>
     private const string Reload = "sudo systemctl daemon-reload && ";
 
     public static string ForAbsence(string unit) => "It is not enabled. To start it now and at each boot, run "

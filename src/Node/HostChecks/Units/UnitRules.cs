@@ -17,8 +17,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private bool IsKnownFailure => unit.Phase == UnitPhase.Failed && unit.EndedRun == status.Run;
 
-    /// <summary>systemd also reports a success for a run that it has stopped with SIGTERM, and for one that a
-    /// job is only about to start.</summary>
+    /// <summary>Whether a run has really succeeded. systemd also reports success for a run that it stopped with
+    /// SIGTERM, and for one that a job is only about to start.</summary>
     private bool HasSucceeded => status.Result == UnitFacts.Success && status.Run.Length > 0 && !status.WasKilled
         && !status.HasJob && status.Run != unit.Failure?.LastRun;
 
@@ -29,7 +29,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         if (status.State == UnitState.Failed && !IsKnownFailure && status.MayHaveBeenStopped(setup)) NoteStop();
         if (listed.IsBlocked && unit.Failure?.IsOfEarlierBoot != false) NoteFailure(Dependency, now);
         if (unit.MissingSince > 0) Absences.NoteBoot(listed.Omission);
-        // An unseen end may have been a requested stop.
+        // An end that Weir did not observe may have been a requested stop.
         if (unit.Phase == UnitPhase.Active && status.State == UnitState.Inactive) unit.Phase = UnitPhase.Stopped;
         ApplyChange();
         if (unit.Phase == UnitPhase.Stopped && unit.Failure is null) ForgetCrashes();
@@ -64,7 +64,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
     {
         switch (result)
         {
-            // No start is "done" if it leaves the unit failed.
+            // A job that is "done" but leaves the unit failed cannot be a start, so it was a stop.
             case "done" when status.State == UnitState.Failed && !IsKnownFailure:
                 NoteStop();
                 break;
@@ -97,7 +97,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
             case UnitState.Inactive:
                 NoteInactive();
                 break;
-            // With a job, only the job's result tells a failed start from a requested stop.
+            // While there is a job, only its result distinguishes a failed start from a requested stop.
             case UnitState.Failed when !status.HasJob && !IsKnownFailure:
                 // Before version 240, systemd can report the end of a stop job ahead of the state.
                 if (status.MayHaveBeenStopped(setup) && status.ExitCode == UnitFacts.Terminated) NoteStop();
@@ -119,7 +119,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         else unit.Phase = hasFinished ? UnitPhase.Finished : UnitPhase.Stopped;
     }
 
-    /// <summary>Whether its failure lasts although the unit is inactive.</summary>
+    /// <summary>Whether the recorded failure persists although the unit is inactive.</summary>
     private bool IsFailureKept()
     {
         if (unit.Failure is null) return false;
@@ -160,7 +160,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         ExpireCrashes();
         if (unit.Crashes.Count >= CrashesMax) unit.Crashes.RemoveAt(0);
         unit.Crashes.Add(now);
-        // A unit has one finding at a time, and keeps the one that it has.
+        // A unit has one finding at a time, so an announced failure is not replaced by a crash loop.
         unit.IsInCrashLoop |= CrashLoop.Holds(unit.Crashes.Count) && unit.Failure?.IsInherited != false;
     }
 

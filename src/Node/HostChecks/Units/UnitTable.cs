@@ -3,8 +3,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>The units that a node knows: their stored records, and their latest status. It does no I/O. One caller at a
-/// time. Times are milliseconds since the epoch.</summary>
+/// <summary>The units that a node knows, with their stored records and their latest status. It does no I/O, and is not
+/// thread-safe. Times are milliseconds since the epoch.</summary>
 internal sealed class UnitTable(SystemdRecord record)
 {
     public const int UnitsMax = 4096;
@@ -15,12 +15,13 @@ internal sealed class UnitTable(SystemdRecord record)
     private readonly Dictionary<string, UnitFacts> _statuses = [];
     private readonly Dictionary<string, UnitSetup> _setups = [];
 
-    /// <summary>A failure between this time and the first list is announced.</summary>
+    /// <summary>When the node started. A failure between then and the first list is announced, while earlier ones are
+    /// only listed.</summary>
     public long NodeStartedAt { get; init; }
 
     public SystemdRecord Record => record;
 
-    /// <summary>A unit was left out at the limit since the last list.</summary>
+    /// <summary>Whether a unit was omitted since the last list, because the limit was reached.</summary>
     public bool IsIncomplete { get; private set; }
 
     private IEnumerable<KeyValuePair<string, UnitRecord>> Units => record.Units.Concat(record.Mounts);
@@ -75,7 +76,7 @@ internal sealed class UnitTable(SystemdRecord record)
         record.KnowsAbsences = true;
     }
 
-    /// <param name="setups">For the units of <see cref="ListAffected"/>.</param>
+    /// <param name="setups">The setups of the units that <see cref="ListAffected"/> returned.</param>
     public void Apply(UnitSignal signal, Dictionary<string, UnitSetup> setups, long now)
     {
         switch (signal)
@@ -120,7 +121,8 @@ internal sealed class UnitTable(SystemdRecord record)
         return known is null || changed.Status.CompleteRun(known.Run) != known;
     }
 
-    /// <summary>Each container adds mounts, so a mount is watched only from its first failure.</summary>
+    /// <summary>Whether the unit is an unwatched mount. Each container adds mounts, so a mount is watched only from its
+    /// first failure.</summary>
     private bool IsIgnoredMount(string name) => LoadedUnit.IsMount(name) && FindRecord(name) is null;
 
     private MapField<string, UnitRecord> GetMap(string name) => LoadedUnit.IsMount(name) ? record.Mounts : record.Units;
@@ -138,7 +140,7 @@ internal sealed class UnitTable(SystemdRecord record)
         RemoveIdle();
         foreach (var (_, unit) in Units)
         {
-            // The rules withdraw this for a unit that runs again, or that something can activate.
+            // The rules clear MissingSince again for a unit that runs, or that another unit can activate.
             if (unit.Phase == UnitPhase.Active && !unit.HasTimer && !record.HasLeftEarly) unit.MissingSince = bootedAt;
             if (unit.Absence?.Kind == UnitAbsenceKind.Ended) unit.Absence = null;
             if (unit.Absence is not null) unit.MissingSince = bootedAt;

@@ -28,7 +28,8 @@ internal sealed class UnitWatch : IServicePlatform
     private readonly ChecksumFile _file;
     private readonly UnitTable _table;
 
-    /// <summary>Completes when the table has all that systemd has sent, or the connection has failed.</summary>
+    /// <summary>Completes when the table reflects every signal that systemd has sent, or when the connection has
+    /// failed.</summary>
     private volatile TaskCompletionSource _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Why the units are not checked; null while they are.</summary>
@@ -205,7 +206,7 @@ internal sealed class UnitWatch : IServicePlatform
         if (!before.SequenceEqual(ListOutages())) _context.Changed.Set();
     }
 
-    /// <param name="reason">Why it has failed; null if it works.</param>
+    /// <param name="reason">Why the connection has failed; null if it works.</param>
     private void NoteConnection(string? reason)
     {
         var hasChanged = reason != _disconnection;

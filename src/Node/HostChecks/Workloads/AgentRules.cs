@@ -5,13 +5,14 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.HostChecks.Workloads;
 
-/// <summary>Finds the ready nodes whose logs no agent collects.</summary>
-/// <param name="daemonSet">That of the agents.</param>
+/// <summary>Finds the ready Kubernetes nodes whose logs no agent collects.</summary>
+/// <param name="daemonSet">The DaemonSet of the agents.</param>
 internal sealed class AgentRules(ObjectKey daemonSet)
 {
     private const long UnreadyMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>By node. It outlasts a pod that is evicted and created again.</summary>
+    /// <summary>Since when each node has lacked a ready agent. The time survives a pod that is evicted and
+    /// recreated.</summary>
     private Dictionary<string, long> _lackingSince = [];
 
     public ObjectKey DaemonSet => daemonSet;
@@ -20,7 +21,7 @@ internal sealed class AgentRules(ObjectKey daemonSet)
     public List<Fault> Review(Workload? agents, IEnumerable<NodeFacts> nodes, long now)
     {
         var pods = (agents?.Pods ?? []).ToLookup(pod => pod.Node);
-        // The DaemonSet's selector and tolerations can leave nodes out. It tells only how many pods it lacks.
+        // The DaemonSet's selector and tolerations can exclude nodes, and its status shows only how many pods it lacks.
         var lacksPods = agents?.Controller is null || agents.Controller.Wanted > pods.Count;
         var before = _lackingSince;
         _lackingSince = [];

@@ -10,18 +10,19 @@ internal enum Coverage : byte { None = 0, Pods = 1, Apps = 2, Batch = 4, All = P
 
 /// <summary>Applies the rules to all workloads of a cluster, and turns their troubles into readings. It does no I/O,
 /// and its owner locks it. Times are milliseconds since the epoch.</summary>
-/// <param name="startedAt">Jobs that have failed before are listed, and not announced.</param>
+/// <param name="startedAt">When the node started. Jobs that failed earlier are listed, but not announced.</param>
 internal sealed class ClusterReview(ClusterTable table, long startedAt)
 {
-    /// <summary>20 kB in each state of the node. Beyond it, all open findings are held.</summary>
+    /// <summary>The limit on held findings, which take 20 kB in each state of the node. Beyond it, all open findings
+    /// are held.</summary>
     private const int HeldMax = 5000;
 
     private readonly List<string> _removed = [];
 
-    /// <summary>Of the namespaces whose pods are up to date.</summary>
+    /// <summary>The states of the workloads in the namespaces whose pods are up to date.</summary>
     public List<WorkloadState> States { get; private set; } = [];
 
-    /// <summary>Without the cluster's id. The caller must not change it.</summary>
+    /// <summary>The report, without the cluster's id. The caller must not modify it.</summary>
     public ClusterReport Report { get; private set; } = new();
 
     /// <summary>When the next trouble becomes a finding, or a recovery can end one; otherwise null.</summary>
@@ -31,7 +32,7 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
     public static Coverage FindCoverage(Dictionary<string, Coverage> coverage, string space) =>
         coverage.GetValueOrDefault("") | coverage.GetValueOrDefault(space);
 
-    /// <param name="coverage">By namespace, or with "" for all.</param>
+    /// <param name="coverage">The coverage by namespace. The key "" applies to all namespaces.</param>
     public void Update(Dictionary<string, Coverage> coverage, long now)
     {
         var workloads = table.GroupWorkloads();
@@ -121,7 +122,8 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
         reading.Deploy?.FirstPods.Clear();
     }
 
-    /// <summary>The oldest troubles keep their place. The others are held, and the list of services has all.</summary>
+    /// <summary>Keeps the oldest readings of each check, up to the limit. The findings of the others are held, and the
+    /// list of services still shows them all.</summary>
     private void LimitReadings()
     {
         var kept = Report.Readings.DistinctBy(reading => (reading.Check, reading.Project, reading.Subject))

@@ -41,7 +41,7 @@ internal sealed class ClusterSession
 
     public IReadOnlyList<ResourceWatch> Watches { get; }
 
-    /// <summary>Tells the clusters of one fleet apart. Null until the server has answered.</summary>
+    /// <summary>Identifies the cluster within a fleet. Null until the server has responded.</summary>
     public string? Id => _id;
 
     /// <summary>The pods of at least one namespace are up to date.</summary>
@@ -100,7 +100,7 @@ internal sealed class ClusterSession
         for (var attempts = 1; _id is null; attempts++)
         {
             await Task.Delay(IdRetries.Delay(attempts), _time, cancel);
-            // A starting API server forbids everything, so its answer counts only after it has listed pods.
+            // A starting API server forbids everything, so a 403 is trusted only after it has listed pods.
             if (KnowsPods) _id = await TryReadIdAsync(cancel);
         }
 

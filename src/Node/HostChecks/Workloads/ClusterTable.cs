@@ -8,7 +8,8 @@ namespace Weir.Node.HostChecks.Workloads;
 /// </summary>
 internal sealed partial class ClusterTable
 {
-    /// <summary>Beyond it, the older half is dropped. The events are still delivered as lines.</summary>
+    /// <summary>The limit on warning events. When it is reached, the older half is dropped. The events are still
+    /// delivered as lines.</summary>
     private const int WarningsMax = 5000;
 
     private readonly Dictionary<ObjectKey, PodFacts> _pods = [];
@@ -17,7 +18,7 @@ internal sealed partial class ClusterTable
     private readonly Dictionary<ObjectKey, WarningFacts> _warnings = [];
     private readonly Dictionary<ObjectKey, WorkloadHistory> _histories = [];
 
-    /// <summary>Without the warnings, which have their own limit.</summary>
+    /// <summary>The number of objects, without the warnings, which have their own limit.</summary>
     public int Count => _pods.Count + _controllers.Count + _nodes.Count;
 
     public IEnumerable<NodeFacts> Nodes => _nodes.Values;
@@ -29,14 +30,14 @@ internal sealed partial class ClusterTable
 
     public NodeFacts? FindNode(string name) => _nodes.GetValueOrDefault(new ObjectKey(Kinds.Node, "", name));
 
-    /// <returns>False if it cannot change any finding, as for the heartbeat of a node.</returns>
+    /// <returns>False if the update cannot change any finding, as with a node's heartbeat.</returns>
     public bool Put(ObjectKey key, JsonElement json, long now)
     {
         switch (key.Kind)
         {
             case Kinds.Pod:
                 _pods[key] = PodFacts.Read(key, json, _pods.GetValueOrDefault(key));
-                // At once, because a StatefulSet and a DaemonSet delete an evicted pod.
+                // Recorded at once, because StatefulSets and DaemonSets delete an evicted pod.
                 if (_pods[key].EvictedAt > 0) GetHistory(FindTopOwner(_pods[key])).Evictions.Note(_pods[key]);
                 return true;
             case Kinds.Node:
@@ -50,7 +51,7 @@ internal sealed partial class ClusterTable
             default:
                 var controller = ControllerFacts.Read(key, json);
                 _controllers[key] = controller;
-                // At once, because a Job can be deleted in the second in which it ends.
+                // Recorded at once, because a Job can be deleted in the second in which it ends.
                 if (key.Kind != Kinds.ReplicaSet) GetHistory(FindTopOwner(key)).Note(controller, now);
                 return true;
         }
@@ -101,7 +102,8 @@ internal sealed partial class ClusterTable
         }
     }
 
-    /// <summary>An event outlives its pod and its Job, whose names begin with that of their owner.</summary>
+    /// <summary>Finds the workload that an event is about. An event outlives its pod or Job, so the owner may be
+    /// derived from the prefix of the name.</summary>
     /// <returns>Null if the event is not about a workload.</returns>
     public ObjectKey? FindWorkload(WarningFacts warning)
     {
@@ -134,7 +136,8 @@ internal sealed partial class ClusterTable
             ? new ObjectKey(Kinds.Deployment, owner.Namespace, owner.Name[..^hash.Length]) : owner;
     }
 
-    /// <summary>A Deployment, StatefulSet, DaemonSet or CronJob is a workload even if an operator owns it.</summary>
+    /// <summary>Follows a ReplicaSet or Job to its owner. A Deployment, StatefulSet, DaemonSet or CronJob is the
+    /// workload even if an operator owns it.</summary>
     private ObjectKey FindTopOwner(ObjectKey key)
     {
         if (key.Kind is not (Kinds.ReplicaSet or Kinds.Job)) return key;
@@ -144,7 +147,7 @@ internal sealed partial class ClusterTable
             ? new ObjectKey(Kinds.CronJob, key.Namespace, key.Name[..suffix.Index]) : key;
     }
 
-    /// <summary>The event and the exit come from two watches, in any order.</summary>
+    /// <summary>Matches probe failure events with container exits. They come from two watches, in any order.</summary>
     private void AddProbeKills()
     {
         foreach (var same in _warnings.Values.GroupBy(warning => warning.About))

@@ -4,13 +4,14 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Workloads;
 
-/// <summary>The pods of one workload that the kubelet has lately evicted. Each replacement starts with no restarts, so
-/// no single pod shows the loop.</summary>
+/// <summary>The pods of one workload that the kubelet has recently evicted. Each replacement starts with a restart
+/// count of 0, so no single pod shows the loop.</summary>
 internal sealed class EvictionSeries
 {
     private const int PodsMax = 200;
 
-    /// <summary>A Deployment keeps its evicted pods, and other controllers delete them.</summary>
+    /// <summary>The evicted pods. They are remembered here because only a Deployment keeps them, while other
+    /// controllers delete them.</summary>
     private readonly List<PodFacts> _evicted = [];
 
     public void Note(PodFacts evicted)
@@ -30,7 +31,8 @@ internal sealed class EvictionSeries
 
     public bool Contains(Predicate<PodFacts> counts) => _evicted.Exists(counts);
 
-    /// <summary>A node under pressure evicts several pods at once, which is one incident.</summary>
+    /// <summary>Finds a series of successive evictions. Pods that a node under pressure evicts at once count as one
+    /// incident.</summary>
     /// <returns>Null unless the evictions are a crash loop.</returns>
     public Trouble? FindLoop(Predicate<PodFacts> counts, long now)
     {

@@ -3,15 +3,15 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Workloads;
 
-/// <summary>Keeps the clocks for the replicas that a workload lacks, which have no pod with a timestamp. Progress
-/// restarts them. Times are milliseconds since the epoch, and 0 while nothing is missing.</summary>
+/// <summary>Tracks since when a workload has lacked replicas, because a missing replica has no pod with a timestamp.
+/// Any progress restarts the timers. Times are milliseconds since the epoch, and 0 while nothing is missing.</summary>
 internal sealed class MissingReplicas
 {
-    /// <summary>Since when it has had too few pods, and none was created.</summary>
+    /// <summary>Since when the workload has had too few pods, without a new one being created.</summary>
     private long _uncreatedSince;
 
-    /// <summary>Since when too few pods have worked, and none became ready. It outlasts pods that are replaced.
-    /// </summary>
+    /// <summary>Since when too few pods have worked, without one becoming ready. Replacing pods does not reset
+    /// it.</summary>
     private long _shortSince;
 
     private bool _wasReviewed;
@@ -29,7 +29,7 @@ internal sealed class MissingReplicas
 
         var present = workload.Pods.FindAll(pod => pod.IsLive || pod.EndsAt > now || IsLeftOnLostNode(pod));
         var createdAt = workload.Pods.Select(pod => pod.CreatedAt).DefaultIfEmpty().Max();
-        // A new watcher takes the beginning from the events.
+        // A new watcher takes the start time from the events.
         var beganAt = _wasReviewed ? now : FindRejection(workload, now - PodTrouble.WarningAgeMsMax)?.FirstAt ?? now;
         _uncreatedSince = Advance(_uncreatedSince, LacksPods(workload, present, now), beganAt, createdAt);
 
@@ -41,7 +41,7 @@ internal sealed class MissingReplicas
         bool IsLeftOnLostNode(PodFacts pod) => pod.Phase == PodPhase.Terminating && workload.IsOnLostNode(pod);
     }
 
-    /// <returns>Null unless its pods are rejected, or it has none at all.</returns>
+    /// <returns>Null unless the workload's pods are being rejected, or it has no pods at all.</returns>
     public Trouble? FindUncreated(Workload workload)
     {
         if (_uncreatedSince == 0) return null;
@@ -89,7 +89,8 @@ internal sealed class MissingReplicas
     private static string? FindReplicaFailure(Workload workload) => workload.Controllers
         .FirstOrDefault(controller => controller.Wanted > 0 && controller.Message.Length > 0)?.Message;
 
-    /// <summary>Jobs, StatefulSets and DaemonSets have no condition for a rejected pod, but only events.</summary>
+    /// <summary>Finds the latest event about a rejected pod. Jobs, StatefulSets and DaemonSets report that only in
+    /// events, not in a condition.</summary>
     private static WarningFacts? FindRejection(Workload workload, long after) => workload.Warnings
         .Where(warning => warning.BlocksCreation && warning.At > after)
         .Where(warning => workload.Controllers.Any(controller => warning.IsAbout(controller.Key, controller.Uid)))

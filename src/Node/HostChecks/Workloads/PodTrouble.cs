@@ -9,14 +9,15 @@ namespace Weir.Node.HostChecks.Workloads;
 internal sealed record Trouble(
     ServiceCondition Condition, long Since, string Cause, PodFacts? Pod = null, ContainerFacts? Container = null)
 {
-    /// <summary>Every start passes through it, so the list and the check show it only when its finding is due.
-    /// </summary>
+    /// <summary>Every normal start passes through this state, so the list and the check show it only once its finding
+    /// is due.</summary>
     public bool MayBeRoutine { get; init; }
 
-    /// <summary>The node on which it shows; "" if there is none.</summary>
+    /// <summary>The node on which the trouble occurs; "" if there is none.</summary>
     public string Node { get; init; } = Pod?.Node ?? "";
 
-    /// <summary>A single crash is no outage by itself. If its pod stays down, that is a shortfall.</summary>
+    /// <summary>Whether the trouble can become a finding. A single crash cannot by itself; if its pod stays down, that
+    /// is reported as a shortfall.</summary>
     public bool IsOutage => Condition is not (ServiceCondition.Crashed or ServiceCondition.RecentlyCrashed);
 
     public static Trouble CreateShortfall(long since, string cause, PodFacts? pod = null) =>
@@ -38,8 +39,8 @@ internal static class PodTrouble
     /// <summary>The kubelet repeats a lasting warning at least this often.</summary>
     public const long WarningAgeMsMax = 10 * TimeSpan.MillisecondsPerMinute;
 
-    /// <param name="warnings">Of its workload.</param>
-    /// <returns>Null if it has none, or has ended.</returns>
+    /// <param name="warnings">The warnings about the pod's workload.</param>
+    /// <returns>Null if the pod has no trouble, or has ended.</returns>
     public static Trouble? Find(PodFacts pod, List<WarningFacts> warnings, long now)
     {
         if (!pod.IsLive) return null;
@@ -49,7 +50,7 @@ internal static class PodTrouble
             return new Trouble(ServiceCondition.Unschedulable, pod.UnschedulableSince, cause, pod);
         }
 
-        // A Job retries its failed attempts, and says itself when it has failed.
+        // A Job retries failed attempts, and reports by itself when it has finally failed.
         var crash = pod.IsServer ? FindCrash(pod, now) : null;
         if (crash?.Condition == ServiceCondition.Crashing) return crash;
         return FindStartFailure(pod, warnings, now) ?? crash;
@@ -110,7 +111,8 @@ internal static class PodTrouble
         }
 
         if (pod.IsReady || pod.Containers.Any(container => container.IsRunning)) return null;
-        // A mount that has failed once, before a slow pull, is no trouble. So the warning itself has to be late.
+        // A mount that failed once before a slow image pull is no trouble, so only a warning well after the start
+        // counts.
         var lateAt = Math.Max(since + (long)HostCheckLimits.BrokenPodAfter.TotalMilliseconds, now - WarningAgeMsMax);
         var obstacle = warnings.Find(warning =>
             warning.BlocksStart && warning.About == pod.Key && warning.At >= lateAt);

@@ -16,10 +16,11 @@ internal sealed class ReplacedRuns
 
     private int _count;
 
-    /// <summary>Null until enough runs in a row were replaced, and again after one has ended by itself.</summary>
+    /// <summary>The trouble, once enough failing runs in a row were replaced. Null before that, and again after a run
+    /// has ended by itself.</summary>
     public Trouble? Trouble { get; private set; }
 
-    /// <summary>A run has succeeded, or has failed and so has its own finding.</summary>
+    /// <summary>Resets the count, because a run has succeeded, or has failed and so has its own finding.</summary>
     public void NoteEnd()
     {
         _run = null;

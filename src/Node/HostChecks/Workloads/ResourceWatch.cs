@@ -11,7 +11,8 @@ internal sealed class ResourceWatch(
     : ListWatch<JsonElement>(
         api, Kinds.GetPath(kind, space), kind == Kinds.Event ? "&fieldSelector=type%3DWarning" : "", time)
 {
-    /// <summary>A page is in memory whole, and an object with its managed fields can have 50 kB.</summary>
+    /// <summary>The page size of a list request. A whole page is held in memory, and an object with its managed fields
+    /// can have 50 kB.</summary>
     public const int PageObjects = 100;
 
     private volatile bool _isListing;

@@ -9,15 +9,15 @@ namespace Weir.Node.HostChecks.Workloads;
 /// <summary>The cluster has more objects than the watcher keeps.</summary>
 internal sealed class ClusterTooLargeException : Exception;
 
-/// <summary>The result of one review. Nobody changes it.</summary>
+/// <summary>The immutable result of one review of the cluster.</summary>
 internal sealed record ClusterSnapshot(
     List<WorkloadState> States, ClusterReport Report, List<Deploy> Rollouts, List<Fault> AgentFaults,
     DateTimeOffset? NextAlertAt);
 
-/// <summary>Owns what is known of a cluster, which many watches write and others read. Any thread.</summary>
+/// <summary>Owns the known state of a cluster, which many watches write and other threads read. Thread-safe.</summary>
 internal sealed class WatchedCluster
 {
-    /// <summary>The reads for one report or one request share a review.</summary>
+    /// <summary>A review is reused for this long, so that the reads for one report or one request share it.</summary>
     private const long ReviewAgeMsMax = 1000;
 
     private readonly Lock _gate = new();
@@ -29,7 +29,7 @@ internal sealed class WatchedCluster
     private ClusterSnapshot _snapshot = new([], new ClusterReport(), [], [], null);
     private long _reviewedAt;
 
-    /// <param name="agents">Their DaemonSet; null does not check them.</param>
+    /// <param name="agents">The agents' DaemonSet; null disables the check of the agents.</param>
     public WatchedCluster(PlatformContext context, ObjectKey? agents, int objectsMax)
     {
         _context = context;
@@ -39,7 +39,7 @@ internal sealed class WatchedCluster
         _agents = agents is null ? null : new AgentRules(agents.Value);
     }
 
-    /// <summary>That of the last review.</summary>
+    /// <summary>The result of the last review.</summary>
     public ClusterSnapshot Snapshot => Volatile.Read(ref _snapshot);
 
     private long Now => _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -74,7 +74,7 @@ internal sealed class WatchedCluster
         _context.Changed.Set();
     }
 
-    /// <summary>Whether the watch has brought that generation of the object, or a later one.</summary>
+    /// <summary>Whether the watch has received that generation of the object, or a later one.</summary>
     public bool Knows(ControllerFacts fresh)
     {
         lock (_gate)
@@ -89,7 +89,7 @@ internal sealed class WatchedCluster
         lock (_gate) return [.. WorkloadInstances.ListWarnings(_table)];
     }
 
-    /// <param name="watches">Those that feed it.</param>
+    /// <param name="watches">The watches that feed this cluster.</param>
     public ClusterSnapshot Review(IReadOnlyList<ResourceWatch> watches)
     {
         lock (_gate)
@@ -110,7 +110,7 @@ internal sealed class WatchedCluster
 
     private static Coverage GetCoverage(List<ResourceWatch> watches)
     {
-        // Until the owners are listed or refused, a pod could be put under the wrong name.
+        // Until the lists of owners have succeeded or failed, a pod could be assigned to the wrong workload.
         if (watches.Exists(watch => watch is { IsListed: false, Fault: null, Kind: not Kinds.Event }))
             return Coverage.None;
         var coverage = Coverage.All;
@@ -124,7 +124,7 @@ internal sealed class WatchedCluster
         return coverage;
     }
 
-    /// <returns>Null if their state is unknown.</returns>
+    /// <returns>Null if the agents' state is unknown.</returns>
     private List<Fault>? ReviewAgents(Dictionary<string, Coverage> coverage, long now)
     {
         if (_agents is null) return null;

@@ -2,9 +2,9 @@ using Weir.Node.HostChecks.Workloads.Facts;
 
 namespace Weir.Node.HostChecks.Workloads;
 
-/// <summary>A top owner, or a bare pod, with all that belongs to it.</summary>
+/// <summary>A top-level owner, or a bare pod, with all objects that belong to it.</summary>
 /// <param name="Controller">Null for a bare pod, a custom resource, and an owner that is missing or unreadable.</param>
-/// <param name="FindNode">Only for the review, which has the lock of the cluster.</param>
+/// <param name="FindNode">Looks up a node. Only the review may call it, because it needs the cluster's lock.</param>
 internal sealed record Workload(
     ObjectKey Key, ControllerFacts? Controller, WorkloadHistory History, Func<string, NodeFacts?> FindNode)
 {
@@ -13,16 +13,16 @@ internal sealed record Workload(
 
     public List<PodFacts> Pods { get; } = [];
 
-    /// <summary>The warnings about it and its pods that a rule reads.</summary>
+    /// <summary>The warnings about the workload and its pods that the rules use.</summary>
     public List<WarningFacts> Warnings { get; } = [];
 
-    /// <summary>The objects that create its pods or their owners.</summary>
+    /// <summary>The objects that create the workload's pods or their owners.</summary>
     public IEnumerable<ControllerFacts> Controllers => Controller is null ? Children : Children.Prepend(Controller);
 
     public bool IsGone => Controller?.IsDeleted
         ?? (Children.Count == 0 && Pods.TrueForAll(pod => pod.Phase == PodPhase.Terminating));
 
-    /// <summary>Its pods run to completion, and it has no replicas.</summary>
+    /// <summary>Whether the workload's pods run to completion, so that it has no replicas.</summary>
     public bool IsBatch
     {
         get
@@ -41,7 +41,8 @@ internal sealed record Workload(
         return (int)Math.Min(int.MaxValue, sets.Sum(set => (long)set.Wanted));
     }
 
-    /// <summary>A DaemonSet's pod stays on a node that is down, which is not the workload's trouble.</summary>
+    /// <summary>Whether this is a DaemonSet's pod on a node that is down, which does not count against the
+    /// workload.</summary>
     public bool IsOnLostNode(PodFacts pod) => Key.Kind == Kinds.DaemonSet && FindNode(pod.Node)?.IsReady == false;
 
     /// <summary>Whether the pod runs, and an annotation allows it to be unready.</summary>
@@ -49,10 +50,11 @@ internal sealed record Workload(
         && pod.Phase == PodPhase.Running && FindNode(pod.Node)?.IsReady != false
         && pod.Containers.All(container => container.IsRunning || container.IsReady);
 
-    /// <summary>Whether a live pod of a server neither works nor has an exemption.</summary>
+    /// <summary>Whether a live pod of a server is not working, and is neither a standby nor on a lost node.</summary>
     public bool IsShort(PodFacts pod, long now) => !pod.IsWorking(now) && !IsOnLostNode(pod) && !IsStandby(pod);
 
-    /// <summary>After the return of its node, a DaemonSet's pod gets the time of a new one.</summary>
+    /// <summary>Returns since when a pod has been unready. For a DaemonSet's pod, the time restarts when its node
+    /// becomes ready again.</summary>
     public long GetUnreadySince(PodFacts pod) =>
         Math.Max(pod.UnreadySince, Key.Kind == Kinds.DaemonSet ? FindNode(pod.Node)?.ReadySince ?? 0 : 0);
 

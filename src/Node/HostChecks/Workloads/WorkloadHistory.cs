@@ -6,17 +6,18 @@ namespace Weir.Node.HostChecks.Workloads;
 
 internal sealed record PodCrash(string Pod, ContainerExit Exit);
 
-/// <summary>What the watcher has seen of one workload, and Kubernetes does not keep. A new watcher lacks it, which
-/// can delay a finding, but ends none. Times are milliseconds since the epoch.</summary>
+/// <summary>The history of one workload that the watcher has observed, and that Kubernetes does not keep. A new watcher
+/// lacks it, which can delay a finding, but does not end one. Times are milliseconds since the epoch.</summary>
 internal sealed class WorkloadHistory
 {
-    /// <summary>A new error is almost always logged by one of the first pods of a rollout.</summary>
+    /// <summary>How many of a rollout's first pods are recorded. A new error is almost always logged by one of
+    /// them.</summary>
     private const int FirstPodsMax = 5;
 
     private const int CrashesMax = 50;
 
-    /// <summary>Between the API server's time of a pod, which has whole seconds, and the watcher's time of its rollout.
-    /// </summary>
+    /// <summary>The tolerated difference between the API server's time of a pod, which has whole seconds, and the
+    /// watcher's time of its rollout.</summary>
     private const long SkewMsMax = 10_000;
 
     private readonly List<Deploy> _rollouts = [];
@@ -30,22 +31,24 @@ internal sealed class WorkloadHistory
     private ServiceCondition[] _troubles = [];
     private ServiceCondition[] _troublesBeforeRollout = [];
 
-    /// <summary>The oldest first. They are never changed, so other threads may keep them.</summary>
+    /// <summary>The rollouts, oldest first. The objects are never modified, so other threads may keep them.</summary>
     public IReadOnlyList<Deploy> Rollouts => _rollouts;
 
-    /// <summary>The latest ones, also of deleted pods. The list is only replaced, so other threads may read it.
-    /// </summary>
+    /// <summary>The latest crashes, including those of deleted pods. The list is replaced, never modified, so other
+    /// threads may read it.</summary>
     public IReadOnlyList<PodCrash> Crashes { get; private set; } = [];
 
-    /// <summary>Its latest Job that has failed, unless a run has succeeded since. The Job may be deleted.</summary>
+    /// <summary>The workload's latest failed Job, unless a run has succeeded since. The Job may have been
+    /// deleted.</summary>
     public ControllerFacts? FailedJob => _failedJob?.FailedAt > _succeededAt ? _failedJob : null;
 
-    /// <summary>A Job with the restart policy OnFailure deletes its pod before it fails.</summary>
+    /// <summary>The last pod that crashed. It is remembered because a Job with the restart policy OnFailure deletes its
+    /// pod before it fails.</summary>
     public PodFacts? LastFailedPod { get; private set; }
 
     public long SucceededAt => _succeededAt;
 
-    /// <summary>0 unless it wants replicas and has none that is ready.</summary>
+    /// <summary>Since when the workload has wanted replicas and has had none that is ready; otherwise 0.</summary>
     public long NoneReadySince { get; private set; }
 
     public MissingReplicas Missing { get; } = new();
@@ -107,8 +110,8 @@ internal sealed class WorkloadHistory
         _lastFindingAt = now;
     }
 
-    /// <summary>Whether it has just had another finding. After a long outage, pods start and become ready one by one,
-    /// which must not raise a second finding on the way.</summary>
+    /// <summary>Whether the workload has just had a finding of another kind. After a long outage, pods start and become
+    /// ready one by one, which must not raise a second finding.</summary>
     public bool MayBeRecovering(HostCheck check, long now) =>
         _lastFinding != check && _lastFinding != HostCheck.JobFailed
         && Math.Abs(now - _lastFindingAt) < HostCheckLimits.BrokenPodAfter.TotalMilliseconds;
@@ -139,7 +142,7 @@ internal sealed class WorkloadHistory
         Crashes = [.. Crashes.Union(seen).OrderBy(crash => crash.Exit.At).TakeLast(CrashesMax)];
     }
 
-    /// <summary>The ReplicaSets of a Deployment show its rollouts from before the watcher's start.</summary>
+    /// <summary>Reconstructs a Deployment's rollouts from before the watcher's start, from its ReplicaSets.</summary>
     private void AddEarlierRollouts(Workload workload)
     {
         _hasEarlierRollouts = true;
@@ -152,7 +155,7 @@ internal sealed class WorkloadHistory
 
         foreach (var (revision, set) in sets)
         {
-            // The time of a rollback is not recorded, and an earlier rollout must not be taken for the latest.
+            // The time of a rollback is not recorded, and an earlier rollout must not be mistaken for the latest.
             if (set.IsReused || !sets.TryGetValue(revision - 1, out var former)) _rollouts.Clear();
             else if (former.Template.Hash != set.Template.Hash)
                 _rollouts.Add(set.Template.CreateDeploy(former.Template, workload.Key, set.CreatedAt));

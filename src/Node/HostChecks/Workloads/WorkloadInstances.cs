@@ -82,7 +82,7 @@ internal static class WorkloadInstances
         var startedAt = pod.Containers.Select(container => container.StartedAt).DefaultIfEmpty().Max();
         if (startedAt > 0) part.UptimeMs = Math.Max(0, now - startedAt);
 
-        // An init container that has succeeded is no news.
+        // The exit of an init container that has succeeded is not shown.
         var exit = pod.Containers.Where(container => container.Restarts > 0 || container.IsCrashed || !pod.IsLive)
             .Select(container => container.LastExit).MaxBy(exit => exit?.At);
         if (exit is null || pod.Phase == PodPhase.Terminating) return part;

@@ -5,13 +5,14 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.HostChecks.Workloads;
 
 /// <summary>The state of one workload at one time.</summary>
-/// <param name="Condition">For the list and the check.</param>
-/// <param name="Troubles">Those that become findings if they last.</param>
-/// <param name="Held">The kinds of findings that it has not recovered from, if they are open.</param>
+/// <param name="Condition">The condition shown in the list of services and used by its check.</param>
+/// <param name="Troubles">The troubles that become findings if they last.</param>
+/// <param name="Held">The checks from which the workload has not yet recovered, so that their open findings stay
+/// open.</param>
 internal sealed record WorkloadState(
     Workload Workload, ServiceCondition Condition, string Cause, List<Trouble> Troubles, List<HostCheck> Held)
 {
-    /// <summary>Its only trouble is a Job that failed before the watcher's start.</summary>
+    /// <summary>The workload's only trouble is a Job that failed before the watcher's start.</summary>
     public bool IsInherited { get; init; }
 }
 
@@ -19,11 +20,11 @@ internal sealed record WorkloadState(
 /// <seealso href="docs/reference/workloads.md"/>
 internal sealed class WorkloadRules(Workload workload, long now)
 {
-    /// <summary>A pod without a readiness probe is ready until it crashes, so it has to stay ready for a while.
-    /// </summary>
+    /// <summary>How long a pod has to stay ready to count as working, because a pod without a readiness probe is ready
+    /// until it crashes.</summary>
     private const long ProvenMs = 30_000;
 
-    /// <summary>Of the troubles of its pods, a workload shows the first.</summary>
+    /// <summary>The priority of pod troubles. A workload shows the first of these that one of its pods has.</summary>
     private static readonly ServiceCondition[] Order =
     [
         ServiceCondition.Crashing, ServiceCondition.Crashed, ServiceCondition.RecentlyCrashed,
@@ -91,7 +92,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
             : new(workload, ServiceCondition.Finished, "", [], held);
     }
 
-    /// <summary>A Job works while one of its own containers runs, and each attempt restarts the clock.</summary>
+    /// <summary>Finds the Job pod that has gone longest without a running container, ignoring sidecars. Each attempt
+    /// restarts its timer.</summary>
     private Trouble? FindStalledRun() => _live
         .Where(pod => !pod.Containers.Any(container => container.IsRunning && !container.IsSidecar))
         .Select(pod => DescribeStall(pod, Math.Max(pod.ReadinessSince, GetLastAttempt(pod))))
@@ -143,13 +145,15 @@ internal sealed class WorkloadRules(Workload workload, long now)
             workload, shown.Condition, AddNode(shown).Cause, troubles.ConvertAll(AddNode), [.. ListHeld()]);
     }
 
-    /// <summary>A DaemonSet has one pod on each node, so its trouble is often that of one node.</summary>
+    /// <summary>Adds the node's name to the cause for a DaemonSet, whose trouble is often specific to one
+    /// node.</summary>
     private Trouble AddNode(Trouble trouble) => workload.Key.Kind == Kinds.DaemonSet && trouble.Node.Length > 0
         ? trouble with { Cause = $"on node {trouble.Node}, {trouble.Cause}" } : trouble;
 
     private bool IsUnrepaired(PodFacts evicted) => !IsRolledOut || !workload.IsOutdated(evicted);
 
-    /// <summary>Each pod has its own clock, so a long rollout and a busy autoscaler raise nothing.</summary>
+    /// <summary>Lists the unready pods and missing replicas. Each pod has its own timer, so a long rollout or a busy
+    /// autoscaler raises no finding.</summary>
     private IEnumerable<Trouble> ListShortfalls()
     {
         var oldest = _live.Where(pod => workload.IsShort(pod, now)).MinBy(workload.GetUnreadySince);
@@ -171,13 +175,14 @@ internal sealed class WorkloadRules(Workload workload, long now)
             return new Trouble(ServiceCondition.NoneReady, unreadySince, $"its pods are {state}{Quote(pod)}", pod);
         }
 
-        // A pod that was stuck beside the last ready one keeps its clock.
+        // A pod that was already stuck while another was still ready keeps its earlier start time.
         since = _live.Where(known => workload.IsShort(known, now)).Select(workload.GetUnreadySince).Append(since).Min();
         if (_live.TrueForAll(known => known.Phase == PodPhase.Pending)) return DescribeStall(pod, since);
         return new Trouble(ServiceCondition.Starting, since, $"no pod has become ready{Quote(pod)}", pod);
     }
 
-    /// <summary>A StatefulSet, and a Deployment with the strategy Recreate, wait until the old pod is gone.</summary>
+    /// <summary>Describes a workload without live pods. A StatefulSet, or a Deployment with the strategy Recreate,
+    /// waits until the old pod is gone.</summary>
     private Trouble DescribeLackOfPods(long since)
     {
         var ending = workload.Pods.Where(pod => pod.Phase == PodPhase.Terminating).MinBy(pod => pod.EndsAt);
@@ -188,7 +193,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
 
     private bool HasBeenServing(PodFacts pod) => pod.WasReady && workload.FindNode(pod.Node)?.IsCordoned != true;
 
-    /// <summary>The rollout of a fix must not fail its check because of the pods that it is about to replace.</summary>
+    /// <summary>Chooses the trouble to show. Current pods take precedence, so that the rollout of a fix does not fail
+    /// its check because of the pods that it is about to replace.</summary>
     private Trouble Choose(List<Trouble> ofPods, List<Trouble> troubles)
     {
         var present = ofPods.FindAll(trouble => trouble.Container?.IsReady != true
@@ -207,11 +213,12 @@ internal sealed class WorkloadRules(Workload workload, long now)
         return isLate ? own with { Condition = ServiceCondition.NoneReady } : own;
     }
 
-    /// <summary>An eviction fails a check for as long as a crash does.</summary>
+    /// <summary>Whether an eviction no longer fails a check. It does so for as long as a crash does.</summary>
     private bool IsPast(Trouble trouble) => trouble.Pod?.EvictedAt > 0
         && (now - trouble.Pod.EvictedAt >= CrashLoop.RecentMs || workload.IsOutdated(trouble.Pod));
 
-    /// <summary>Weir cannot read the status of a custom controller, such as whether it has aborted a canary.</summary>
+    /// <summary>Describes a workload whose replicas are all available. For a custom controller, Weir cannot read the
+    /// status, such as an aborted canary, so it checks the newest ReplicaSet.</summary>
     private Trouble DescribeAvailable()
     {
         var sets = _controller is null ? workload.Children.FindAll(child => child.Key.Kind == Kinds.ReplicaSet) : [];
@@ -240,7 +247,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
         return new Trouble(hasLostPod ? ServiceCondition.Unhealthy : ServiceCondition.Starting, now, cause);
     }
 
-    /// <summary>Replacing a broken pod is no recovery until its successor works.</summary>
+    /// <summary>Lists the checks whose open findings must stay open. Replacing a broken pod is no recovery until its
+    /// successor works.</summary>
     private IEnumerable<HostCheck> ListHeld()
     {
         var lacksPods = _live.Count < _wanted;

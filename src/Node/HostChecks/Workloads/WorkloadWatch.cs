@@ -8,13 +8,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks.Workloads;
 
-/// <summary>Kubernetes as a source of services. It has its own connection, so the events of its component flow
-/// whatever happens here.</summary>
+/// <summary>The Kubernetes platform, which watches workloads. It has its own connection, so that a failure here does
+/// not affect the events that its component collects.</summary>
 internal sealed class WorkloadWatch(EventSourceOptions options, PlatformContext context) : IServicePlatform
 {
     private const string Subject = "Kubernetes workloads";
 
-    /// <summary>A restart of the API server is no problem.</summary>
+    /// <summary>How long a watch may fail before that is a fault, so that a restart of the API server is
+    /// tolerated.</summary>
     private static readonly TimeSpan FailureTimeMax = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(15);
@@ -25,15 +26,16 @@ internal sealed class WorkloadWatch(EventSourceOptions options, PlatformContext 
     /// <summary>Why the last session has ended.</summary>
     private volatile Fault? _stop;
 
-    /// <summary>Pods, nodes and controllers, with old ReplicaSets and Jobs. They fit into the chart's 256 MiB.
-    /// </summary>
+    /// <summary>The limit on pods, nodes and controllers, including old ReplicaSets and Jobs. That many fit into the
+    /// Helm chart's 256 MiB.</summary>
     public int ObjectsMax { get; init; } = 50_000;
 
     public PlatformKind Kind => PlatformKind.Kubernetes;
 
     public IReadOnlyList<string> Namespaces => options.Namespaces;
 
-    /// <summary>The configuration asks for it, so it is never an unused default.</summary>
+    /// <summary>Always true: the configuration asks for this watch explicitly, so it is never an unused
+    /// default.</summary>
     public bool HasConnected => true;
 
     public async Task RunAsync(CancellationToken cancel)
@@ -110,7 +112,7 @@ internal sealed class WorkloadWatch(EventSourceOptions options, PlatformContext 
         var session = FindStarted();
         var stop = _stop;
         if (session is null) return stop is null ? [] : [stop];
-        // The source of the events reports an unreachable server.
+        // An unreachable server is skipped here, because the event source reports it.
         var failure = ListFailed(session).Where(watch => !watch.IsListed || watch.FailingFor >= FailureTimeMax)
             .Select(watch => watch.Fault).FirstOrDefault(fault => fault?.Kind != KubernetesFaults.Unreachable);
         var faults = session.Cluster.Snapshot.AgentFaults;
@@ -124,8 +126,8 @@ internal sealed class WorkloadWatch(EventSourceOptions options, PlatformContext 
         return session?.HasStarted == true ? session : null;
     }
 
-    /// <summary>A Role for single namespaces cannot grant nodes, and only the check of the agents depends on them.
-    /// </summary>
+    /// <summary>Lists the failed watches. The node watch counts only if agents are checked, because a namespaced Role
+    /// cannot grant access to nodes.</summary>
     private IEnumerable<ResourceWatch> ListFailed(ClusterSession session) => session.Watches.Where(watch =>
         watch.Fault is not null && (watch.Kind != Kinds.Node || options.Workloads!.Agents.Length > 0));
 

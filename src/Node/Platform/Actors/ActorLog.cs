@@ -3,20 +3,22 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>Writes Akka's log to Weir's own. It takes the place of Akka's logger for standard output, so it also gets
-/// what is said while a system starts and stops.</summary>
+/// <summary>Forwards Akka's log to Weir's own. It replaces Akka's standard output logger, so it also gets the messages
+/// logged while a system starts and stops.</summary>
 internal sealed class ActorLog : MinimalLogger
 {
     private const string Part = "akka";
 
-    // Akka makes its logger by name, without arguments, on the thread that creates the system.
+    // Passes the log to the logger, which Akka creates by name and without arguments, on the thread that creates the
+    // system.
     [ThreadStatic]
     private static IProcessLog? _next;
 
     private readonly IProcessLog _log =
         _next ?? throw new InvalidOperationException($"create the system with {nameof(ActorSystems)}");
 
-    /// <summary>The system that <paramref name="create"/> makes writes to <paramref name="log"/>.</summary>
+    /// <summary>Calls <paramref name="create"/>, and makes the actor system that it creates write to
+    /// <paramref name="log"/>.</summary>
     public static T WriteTo<T>(IProcessLog log, Func<T> create)
     {
         _next = log;
@@ -33,7 +35,8 @@ internal sealed class ActorLog : MinimalLogger
     protected override void Log(object message)
     {
         if (message is not LogEvent said) return;
-        // Akka's info is about its own machinery. Weir says itself what an operator has to know.
+        // Akka's info messages are about its internals, so they become debug messages. Weir itself logs what operators
+        // need.
         var severity = said switch
         {
             Error => LogSeverity.Error,
@@ -54,7 +57,7 @@ internal sealed class ActorLog : MinimalLogger
         }
         catch (FormatException) when (said.Message is LogMessage unfit)
         {
-            return unfit.Format; // this runs on the thread of whoever logs, who must not fault for it
+            return unfit.Format; // this runs on the logging thread, which must not fail because of a bad format
         }
     }
 }

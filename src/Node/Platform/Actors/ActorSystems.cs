@@ -6,8 +6,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>What all actor systems of Weir have in common: they write to Weir's log, do not wake at rest, and leave
-/// signals and the end of the process to the node.</summary>
+/// <summary>Creates actor systems with Weir's common settings: they write to Weir's log, do not wake up while idle, and
+/// leave signals and process exit to the node.</summary>
 internal static class ActorSystems
 {
     // Dead letters are not logged: Akka would print the message, which may hold lines or credentials.
@@ -24,8 +24,8 @@ internal static class ActorSystems
         }
         """;
 
-    /// <param name="settings">They go before the common ones.</param>
-    /// <param name="setup">What cannot be said as text, such as certificates.</param>
+    /// <param name="settings">Settings that take precedence over the common ones.</param>
+    /// <param name="setup">Settings that cannot be expressed as text, such as certificates.</param>
     public static ActorSystem Create(
         string name, Config settings, IProcessLog log, TimeProvider time, ActorSystemSetup? setup = null)
     {
@@ -37,6 +37,6 @@ internal static class ActorSystems
         return system;
     }
 
-    /// <returns>The name by which settings name a class.</returns>
+    /// <returns>The assembly-qualified name by which Akka's settings refer to a class.</returns>
     public static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 }

@@ -2,22 +2,24 @@ using Akka.Actor;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>A parent in the tree: the agent, a part of the node, a component. Its children are further branches and the
-/// supervisors of loops. A branch below the agent is there while a loop runs below it.</summary>
-/// <param name="depth">Branches above it; 0 for the agent.</param>
+/// <summary>An inner node of the actor tree: the agent, a part of the node, or a component. Its children are further
+/// branches and the supervisors of loops. A branch below the agent exists as long as a loop runs below it.</summary>
+/// <param name="depth">The number of branches above this one; 0 for the agent.</param>
 internal sealed class BranchActor(int depth) : UntypedActor
 {
-    // Names are for people who read Akka's log. The end of a file's path says most.
+    // Actor names only serve readers of Akka's log. Long names keep their end, which is the most telling part of a
+    // file's path.
     private const int NameLengthMax = 48;
 
     private readonly Dictionary<string, (IActorRef Actor, int Loops)> _branches = [];
     private readonly Dictionary<IActorRef, (LoopRun Run, CancellationTokenRegistration Stopping)> _loops = [];
     private long _made;
 
-    /// <summary>Goes down from the agent to the loop's parent.</summary>
+    /// <summary>Starts a loop. The message is passed down from the agent to the loop's parent.</summary>
     public sealed record Start(LoopRun Run, Props Supervisor);
 
-    /// <summary>Goes up the same way. A parent counts both, so it never stops a branch that is needed.</summary>
+    /// <summary>Reports the end of a loop, and is passed up to the agent. Each parent counts starts and ends, so it
+    /// never stops a branch that is still needed.</summary>
     private sealed record Ended(LoopRun Run);
 
     public static Props CreateProps(int depth) => Props.Create<BranchActor>(depth);
@@ -75,7 +77,8 @@ internal sealed class BranchActor(int depth) : UntypedActor
         else ended.Run.Complete();
     }
 
-    /// <summary>With a number: Akka keeps the name of a child until that has stopped.</summary>
+    /// <summary>Creates a unique actor name. It gets a number, because Akka reserves a child's name until the child has
+    /// stopped.</summary>
     private string CreateName(string name)
     {
         var plain = name.TakeLast(NameLengthMax).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_');

@@ -13,7 +13,7 @@ internal sealed class LinkedMailbox(Akka.Actor.Settings settings, Config config)
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new LinkedMessages();
 }
 
-/// <summary>The messages of a <see cref="LinkedMailbox"/>, oldest first. Any thread can use it.</summary>
+/// <summary>The messages of a <see cref="LinkedMailbox"/>, oldest first. Thread-safe.</summary>
 internal sealed class LinkedMessages : IMessageQueue, IUnboundedMessageQueueSemantics
 {
     private readonly LinkedList<Envelope> _messages = new();

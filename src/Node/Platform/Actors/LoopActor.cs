@@ -4,27 +4,29 @@ using Akka.Pattern;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>One run of a loop. At a fault it throws, and its parent, a <see cref="BackoffSupervisor"/>, decides whether
-/// and when another one starts. It ends only after its loop, so a successor never overlaps it.</summary>
+/// <summary>Hosts one run of a loop. If the loop faults, the actor throws, and its parent, a
+/// <see cref="BackoffSupervisor"/>, decides whether and when to start another run. The actor ends only after its loop
+/// has, so a successor never overlaps it.</summary>
 internal sealed class LoopActor(LoopRun run) : UntypedActor
 {
-    // Akka refuses a backoff of zero.
+    // Akka rejects a backoff of zero.
     private static readonly TimeSpan DelayLeast = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>For the supervisor: start no further run. The loop itself is told by its token.</summary>
+    /// <summary>Tells the supervisor to start no further run. The loop itself is stopped through its cancellation
+    /// token.</summary>
     public sealed record Stop;
 
     private sealed record Ended(Task Loop);
 
-    /// <returns>The loop's supervisor, with the loop below it.</returns>
+    /// <returns>The props of the loop's supervisor, which has the loop actor as its child.</returns>
     public static Props CreateSupervisedProps(LoopRun run)
     {
         var loop = run.Loop;
         var retries = loop.FaultsMax == int.MaxValue ? -1 : loop.FaultsMax;
         var delayMin = loop.DelayMin > DelayLeast ? loop.DelayMin : DelayLeast;
         var delayMax = loop.DelayMax > delayMin ? loop.DelayMax : delayMin;
-        // OnStop, not OnFailure: that one overlooks a Stop that comes while its child ends, and waits out the backoff.
-        // A fault is logged by the loop's owner, under its name.
+        // OnStop, because OnFailure misses a Stop that arrives while its child is ending, and then waits for the whole
+        // backoff. Akka's logging is off, because the loop's owner logs faults under its own name.
         return BackoffSupervisor.Props(Backoff
             .OnStop(Props.Create<LoopActor>(run), "loop", delayMin, delayMax, randomFactor: 0, retries)
             .WithSupervisorStrategy(new OneForOneStrategy(retries, -1, _ => Directive.Stop, loggingEnabled: false))
@@ -59,7 +61,8 @@ internal sealed class LoopActor(LoopRun run) : UntypedActor
         }
     }
 
-    /// <summary>A loop that met a timeout ends as a cancelled task, which has its cause only for an await.</summary>
+    /// <summary>Returns the exception of an ended loop. A loop that timed out ends as a cancelled task, which reveals
+    /// its exception only when it is awaited.</summary>
     private static Exception FaultOf(Task ended)
     {
         try

@@ -2,7 +2,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>What outlasts the restarts of a loop: its faults in a row, and the task that its owner awaits.</summary>
+/// <summary>The state that survives the restarts of a loop: its number of consecutive faults, and the task that its
+/// owner awaits.</summary>
 /// <remarks>One actor at a time uses it: each <see cref="LoopActor"/> in turn, and then their branch.</remarks>
 internal sealed class LoopRun(SupervisedLoop loop, TimeProvider time, CancellationToken cancel)
 {
@@ -17,17 +18,18 @@ internal sealed class LoopRun(SupervisedLoop loop, TimeProvider time, Cancellati
 
     public Task Completion => _completion.Task;
 
-    /// <summary>Runs the loop once, outside of the actor: a loop may work long before it first waits.</summary>
+    /// <summary>Runs the loop once on the thread pool, not in the actor, because a loop may work for a long time before
+    /// its first await.</summary>
     public Task StartAsync()
     {
         _started = time.GetTimestamp();
         return Task.Run(() => loop.RunAsync(cancel), CancellationToken.None);
     }
 
-    /// <summary>The loop has returned, or has thrown after it was told to stop.</summary>
+    /// <summary>Records the final run: the loop has returned, or has thrown after it was cancelled.</summary>
     public void Ended(Task last) => _last = last;
 
-    /// <returns>The faults in a row. After a long healthy run they are counted from 1 again.</returns>
+    /// <returns>The number of consecutive faults. After a long healthy run, the count starts at 1 again.</returns>
     public int Faulted(Exception fault)
     {
         _faults = time.GetElapsedTime(_started) > loop.HealthyAfter ? 1 : _faults + 1;
@@ -36,7 +38,8 @@ internal sealed class LoopRun(SupervisedLoop loop, TimeProvider time, Cancellati
         return _faults;
     }
 
-    /// <summary>Its supervisor has stopped. Without a last run, that was while it waited for a restart.</summary>
+    /// <summary>Completes the owner's task after the supervisor has stopped. The task is cancelled if the stop came
+    /// during a restart delay.</summary>
     public void Complete()
     {
         if (_last is null) _completion.SetCanceled(cancel);

@@ -8,9 +8,9 @@ namespace Weir.Node.Platform.Actors;
 /// <seealso href="docs/decisions/0033-actor-tree.md"/>
 internal sealed class NodeActors : ISupervision, IAsyncDisposable
 {
-    // No message leaves this system, so it needs no serializer; any of Akka's would bring Newtonsoft.Json into the
-    // native build. Owners stop their loops themselves, in the order that the data needs, so it needs no phases of
-    // shutdown.
+    // No message leaves this system, so it needs no serializer, and any of Akka's would bring Newtonsoft.Json into the
+    // native build. It needs no shutdown phases either, because owners stop their loops themselves, in the order that
+    // the data needs.
     private static readonly string Settings = $"""
         akka.actor.serializers.json = "{ActorSystems.NameOf<RefusingSerializer>()}"
         akka.actor.serializers.bytes = "{ActorSystems.NameOf<RefusingSerializer>()}"
@@ -33,7 +33,8 @@ internal sealed class NodeActors : ISupervision, IAsyncDisposable
 
     public ActorSystem System { get; }
 
-    /// <exception cref="OperationCanceledException">Also when the system has ended before the loop.</exception>
+    /// <exception cref="OperationCanceledException">The loop was cancelled, or the actor system ended before the
+    /// loop.</exception>
     public Task RunAsync(SupervisedLoop supervised, CancellationToken cancel)
     {
         var run = new LoopRun(supervised, _time, cancel);
@@ -41,7 +42,8 @@ internal sealed class NodeActors : ISupervision, IAsyncDisposable
         return run.Completion.WaitAsync(_end);
     }
 
-    /// <summary>Does not wait for loops: one that still runs has been given up by its owner.</summary>
+    /// <summary>Terminates the actor system without waiting for loops. A loop that still runs has been abandoned by its
+    /// owner.</summary>
     public async ValueTask DisposeAsync()
     {
         await System.Terminate();

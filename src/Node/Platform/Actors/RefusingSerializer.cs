@@ -5,7 +5,8 @@ using Akka.Serialization;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>Replaces the serializer that Akka has for all objects: JSON with type names.</summary>
+/// <summary>A serializer that always throws. It replaces Akka's default for all objects, which is JSON with type
+/// names.</summary>
 internal sealed class RefusingSerializer : Serializer
 {
     public RefusingSerializer(ExtendedActorSystem system)
@@ -13,13 +14,13 @@ internal sealed class RefusingSerializer : Serializer
     {
     }
 
-    /// <summary>Akka passes the settings of the serializer that this one replaces, where it has some.</summary>
+    /// <summary>Akka calls this constructor if the replaced serializer has settings.</summary>
     public RefusingSerializer(ExtendedActorSystem system, Config _)
         : base(system)
     {
     }
 
-    /// <summary>That of the serializer that it replaces.</summary>
+    /// <summary>The identifier of the serializer that this one replaces.</summary>
     public override int Identifier => 1;
 
     public override bool IncludeManifest => false;

@@ -5,16 +5,16 @@ using Akka.Event;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>Akka's scheduler on the timers of a <see cref="TimeProvider"/>. Akka's own ticks a hundred times a second,
-/// also while nothing is due.</summary>
+/// <summary>An Akka scheduler that uses the timers of a <see cref="TimeProvider"/>. Akka's default scheduler ticks a
+/// hundred times a second, even when nothing is due.</summary>
 internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : SchedulerBase(settings, log), IDisposable
 {
-    // Timers take no more than 49 days.
+    // Longer delays are split into steps, because timers accept at most 49 days.
     private static readonly TimeSpan StepMax = TimeSpan.FromDays(30);
 
     private readonly CancellationTokenSource _disposed = new();
 
-    /// <summary>Akka makes its scheduler by name, so the clock comes afterwards.</summary>
+    /// <summary>The clock. It is set after construction, because Akka creates its scheduler by name.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
     public override TimeSpan MonotonicClock => Time.GetElapsedTime(0);
@@ -23,8 +23,8 @@ internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : Sch
 
     protected override DateTimeOffset TimeNow => Time.GetUtcNow();
 
-    /// <summary>Ends what repeats. What is due once still runs, because dispatchers end their threads that way, unless
-    /// it would keep the ended actor system in memory for more than a month.</summary>
+    /// <summary>Stops the repeating tasks. One-time tasks still run, because dispatchers use them to end their threads,
+    /// unless they would keep the terminated actor system in memory for more than a month.</summary>
     public void Dispose() => _disposed.Cancel();
 
     protected override void InternalScheduleTellOnce(
@@ -50,13 +50,14 @@ internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : Sch
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         _ = RunAsync(initialDelay, interval, action.Run, cancelable);
 
-    /// <param name="interval">Null: once.</param>
+    /// <param name="interval">Null to run the action only once.</param>
     private async Task RunAsync(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
     {
         var cancel = cancelable?.Token ?? (delay > StepMax ? _disposed.Token : CancellationToken.None);
         for (var left = delay; ;)
         {
-            // Timers count whole milliseconds, and nothing may come early. Yielding leaves the caller's actor.
+            // Rounds up, because timers count whole milliseconds and nothing may run early. Yielding moves the work off
+            // the calling actor.
             var step = TimeSpan.FromMilliseconds(Math.Ceiling((left < StepMax ? left : StepMax).TotalMilliseconds));
             await Task.Delay(step, Time, cancel)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);

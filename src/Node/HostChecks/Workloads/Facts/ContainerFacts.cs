@@ -4,25 +4,25 @@ using Weir.Node.HostChecks.Model;
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
 /// <summary>The end of one run of a container. Its message is not kept, because it can quote the log.</summary>
-/// <param name="Reason">The kubelet's word.</param>
+/// <param name="Reason">The kubelet's reason, such as <c>OOMKilled</c>.</param>
 internal sealed record ContainerExit(int Code, string Reason, long At, bool IsCrash)
 {
     public long StartedAt { get; private init; }
 
-    /// <summary>Its pod was ready at some time of this run.</summary>
+    /// <summary>The pod was ready at some time during this run.</summary>
     public bool WasReady { get; init; }
 
-    /// <summary>The kubelet's message about the probe that has ended it; "" if none has.</summary>
+    /// <summary>The kubelet's message about the probe that ended the run; "" if no probe did.</summary>
     public string FailedProbe { get; init; } = "";
 
     public long RunMs => At - StartedAt;
 
-    /// <summary>It was a worker's run, which has done its work.</summary>
+    /// <summary>Whether this was the run of a worker that became ready and completed normally.</summary>
     public bool HasWorked => Code == 0 && Reason == "Completed" && !IsCrash && WasReady;
 
     public bool IsOutOfMemory => Reason == "OOMKilled";
 
-    /// <param name="isServer">The kubelet restarts it after any exit.</param>
+    /// <param name="isServer">The kubelet restarts the container after any exit.</param>
     /// <returns>Null unless the state is "terminated".</returns>
     public static ContainerExit? Read(JsonElement state, bool isServer)
     {
@@ -42,10 +42,10 @@ internal sealed record ContainerExit(int Code, string Reason, long At, bool IsCr
     }
 }
 
-/// <summary>What the exit of a container means in its pod.</summary>
-/// <param name="IsServer">The kubelet restarts it after any exit.</param>
-/// <param name="IsBeingStopped">The kubelet ends it because its pod is over.</param>
-/// <param name="ReadyUntil">When its pod was last ready, in milliseconds since the epoch; 0 if it never was.</param>
+/// <summary>The facts about a pod that determine what the exit of one of its containers means.</summary>
+/// <param name="IsServer">The kubelet restarts the container after any exit.</param>
+/// <param name="IsBeingStopped">The kubelet is stopping the container because its pod is ending.</param>
+/// <param name="ReadyUntil">When the pod was last ready, in milliseconds since the epoch; 0 if it never was.</param>
 internal readonly record struct ContainerPlace(bool IsServer, bool IsBeingStopped, long ReadyUntil);
 
 /// <summary>The status of one container of a pod. Times are milliseconds since the epoch.</summary>
@@ -63,25 +63,27 @@ internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning,
 
     public bool IsBackingOff { get; private init; }
 
-    /// <summary>Kubernetes' reason and message; "" unless its image or configuration keeps it from starting.</summary>
+    /// <summary>Kubernetes' reason and message; "" unless the image or configuration keeps the container from
+    /// starting.</summary>
     public string StartFailure { get; private init; } = "";
 
-    /// <summary>Kubernetes' reason and message; "" unless it is waiting.</summary>
+    /// <summary>Kubernetes' reason and message; "" unless the container is waiting.</summary>
     public string Waiting { get; private init; } = "";
 
     public bool IsSidecar { get; init; }
 
-    /// <summary>It has exited, and only the kubelet's delay keeps it from running again.</summary>
+    /// <summary>The container has exited, and only the kubelet's delay keeps it from running again.</summary>
     public bool AwaitsRestart { get; private init; }
 
-    /// <summary>The latest ones, the oldest first. A status has at most two, so the others are remembered.</summary>
+    /// <summary>The latest exits, oldest first. A pod's status has at most two, so earlier ones are remembered
+    /// here.</summary>
     public IReadOnlyList<ContainerExit> Exits { get; private init; } = [];
 
     public ContainerExit? LastExit => Exits.Count > 0 ? Exits[^1] : null;
 
     public IReadOnlyList<ContainerExit> Crashes { get; private init; } = [];
 
-    /// <summary>The first crash of the latest series, as far as it was seen.</summary>
+    /// <summary>When the first observed crash of the latest series happened.</summary>
     public long CrashesBeganAt { get; private init; }
 
     public bool IsCrashed => !IsRunning && LastExit?.IsCrash == true;
@@ -138,7 +140,7 @@ internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning,
 
     public bool HasCrashedSince(long time) => Crashes.Count > 0 && Crashes[^1].At > time;
 
-    /// <summary>It was seen in a crash loop, and has crashed within the window.</summary>
+    /// <summary>Whether the container was seen in a crash loop, and has crashed within the window.</summary>
     public bool HasLooped(long now) => HasCrashedSince(now - CrashLoop.WindowMs) && WasLooping;
 
     public bool IsLooping(long now)

@@ -2,8 +2,8 @@ using System.Text.Json;
 
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
-/// <summary>What the watcher keeps of a Deployment, ReplicaSet, StatefulSet, DaemonSet, Job or CronJob. Times are
-/// milliseconds since the epoch, and 0 for never.</summary>
+/// <summary>The fields that the watcher keeps of a Deployment, ReplicaSet, StatefulSet, DaemonSet, Job or CronJob.
+/// Times are milliseconds since the epoch, and 0 for never.</summary>
 internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Owner, PodTemplate Template)
 {
     public long CreatedAt { get; private init; }
@@ -20,19 +20,19 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
 
     public int Wanted { get; private init; }
 
-    /// <summary>The pods that exist.</summary>
+    /// <summary>The number of pods that exist.</summary>
     public int Existing { get; private init; }
 
     public int Available { get; private init; }
 
-    /// <summary>The pods that have the current template.</summary>
+    /// <summary>The number of pods that have the current template.</summary>
     public int Updated { get; private init; }
 
-    /// <summary>All pods that its strategy replaces have the current template.</summary>
+    /// <summary>All pods that the update strategy replaces have the current template.</summary>
     public bool IsRolledOut { get; private init; }
 
-    /// <summary>Its pods of the current template have this revision or, for a Deployment, their ReplicaSet has.
-    /// </summary>
+    /// <summary>The revision of the current template, as found on its pods or, for a Deployment, on their
+    /// ReplicaSet.</summary>
     public string Revision { get; private init; } = "";
 
     /// <summary>A rollback has used this ReplicaSet again, so its creation is not the time of its rollout.</summary>
@@ -44,10 +44,10 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
     /// <summary>Why a Job has failed, or why a Deployment or ReplicaSet cannot create pods.</summary>
     public string Message { get; private init; } = "";
 
-    /// <summary>Of a Job, or of a CronJob's latest successful run.</summary>
+    /// <summary>When a Job succeeded, or when a CronJob's latest successful run did.</summary>
     public long SucceededAt { get; private init; }
 
-    /// <summary>Of a CronJob's latest run.</summary>
+    /// <summary>When a CronJob's latest run was scheduled.</summary>
     public long ScheduledAt { get; private init; }
 
     /// <summary>The revision of a ReplicaSet of Argo Rollouts; otherwise 0.</summary>
@@ -148,7 +148,8 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
         };
     }
 
-    /// <summary>The time of a condition is optional.</summary>
+    /// <summary>Returns the time of a condition, or the object's creation time, because a condition's time is
+    /// optional.</summary>
     private long ReadTimeOf(JsonElement condition)
     {
         if (!condition.IsObject()) return 0;

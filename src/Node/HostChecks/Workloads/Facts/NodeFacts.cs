@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
-/// <summary>What the watcher keeps of a Kubernetes node.</summary>
+/// <summary>The fields that the watcher keeps of a Kubernetes node.</summary>
 /// <param name="ReadySince">Milliseconds since the epoch.</param>
 internal sealed record NodeFacts(string Name, bool IsReady, long ReadySince, bool IsCordoned)
 {

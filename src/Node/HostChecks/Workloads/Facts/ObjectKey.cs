@@ -9,7 +9,7 @@ internal readonly record struct ObjectKey(string Kind, string Namespace, string 
 {
     public ServiceKey Service => new(Namespace, Name);
 
-    /// <summary>As kubectl names it.</summary>
+    /// <summary>The object as kubectl names it, such as <c>deployment/api</c>.</summary>
     public string Resource => $"{Kind.ToLowerInvariant()}/{Name}";
 
     public static ObjectKey Read(string kind, JsonElement json)

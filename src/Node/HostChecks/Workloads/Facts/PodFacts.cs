@@ -5,7 +5,7 @@ namespace Weir.Node.HostChecks.Workloads.Facts;
 
 internal enum PodPhase : byte { Pending, Running, Succeeded, Failed, Terminating }
 
-/// <summary>What the watcher keeps of a pod. That never includes its environment, its commands or its annotations.
+/// <summary>The fields that the watcher keeps of a pod. They never include its environment, commands or annotations.
 /// Times are milliseconds since the epoch.</summary>
 internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, PodPhase Phase)
 {
@@ -19,18 +19,19 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
     private static readonly string[] AppLabels = ["app.kubernetes.io/name", "app"];
 
-    /// <summary>Where it runs or, for a pod of a DaemonSet, where it is meant to run.</summary>
+    /// <summary>The node where the pod runs or, for a pod of a DaemonSet, where it is meant to run.</summary>
     public string Node { get; private init; } = "";
 
     public string Image { get; private init; } = "";
 
-    /// <summary>The name that charts give its lines: its application label, or else its first container.</summary>
+    /// <summary>The service name that Helm charts give the pod's lines: its application label, or else its first
+    /// container's name.</summary>
     public string App { get; private init; } = "";
 
-    /// <summary>Its controller's label for the template that it was made from.</summary>
+    /// <summary>The controller's label that identifies the template from which the pod was created.</summary>
     public string Revision { get; private init; } = "";
 
-    /// <summary>Its restart policy is Always. Otherwise it runs to completion.</summary>
+    /// <summary>The pod's restart policy is Always. Otherwise it runs to completion.</summary>
     public bool IsServer { get; private init; }
 
     public long CreatedAt { get; private init; }
@@ -39,43 +40,45 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
     public bool IsReady { get; private init; }
 
-    /// <summary>Since when it has been ready, or not.</summary>
+    /// <summary>When the pod's readiness last changed.</summary>
     public long ReadinessSince { get; private init; }
 
     public bool WasReady { get; private init; }
 
     public UnreadyClock Unready { get; private init; }
 
-    /// <summary>Until then, its readiness may be a brief recovery; 0 unless it is live and ready.</summary>
+    /// <summary>When the pod will have been ready long enough to count as recovered; 0 unless it is live and
+    /// ready.</summary>
     public long RecoveredAt => IsLive && IsReady ? ReadinessSince + Unready.RecoveryMs : 0;
 
-    /// <summary>0 unless the scheduler has found no node for it.</summary>
+    /// <summary>Since when the scheduler has found no node for the pod; otherwise 0.</summary>
     public long UnschedulableSince { get; private init; }
 
-    /// <summary>Why it cannot be scheduled, or why it was evicted.</summary>
+    /// <summary>Why the pod cannot be scheduled, or why it was evicted.</summary>
     public string Message { get; private init; } = "";
 
-    /// <summary>0 unless the kubelet has evicted it. A drain and a preemption delete a pod instead.</summary>
+    /// <summary>When the kubelet evicted the pod; otherwise 0. A drain or a preemption deletes a pod instead.</summary>
     public long EvictedAt { get; private init; }
 
-    /// <summary>When the grace period of its deletion ends; 0 unless it is terminating.</summary>
+    /// <summary>When the grace period of the pod's deletion ends; 0 unless it is terminating.</summary>
     public long EndsAt { get; private init; }
 
-    /// <summary>One that keeps it from being removed; "" if there is none.</summary>
+    /// <summary>The first finalizer that keeps the pod from being removed; "" if there is none.</summary>
     public string Finalizer { get; private init; } = "";
 
     public long GraceMs { get; private init; }
 
     public bool MayBeStandby { get; private init; }
 
-    /// <summary>With init containers and sidecars.</summary>
+    /// <summary>All containers, including init containers and sidecars.</summary>
     public IReadOnlyList<ContainerFacts> Containers { get; private init; } = [];
 
     public bool IsLive => Phase is PodPhase.Pending or PodPhase.Running;
 
     public long LastExitAt => Containers.Max(container => container.LastExit?.At) ?? 0;
 
-    /// <summary>Of a pod that is not working. A worker's pause between two runs does not count.</summary>
+    /// <summary>Since when a pod that is not working has been unready. A worker's pause between two runs does not
+    /// count.</summary>
     public long UnreadySince => Containers
         .Where(container => !container.IsReady && container.LastExit?.HasWorked == true)
         .Select(container => container.StartedAt).Append(IsReady ? ReadinessSince : Unready.Since).Max();
@@ -131,7 +134,7 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
         };
     }
 
-    /// <summary>Whether it is unready only because a worker has finished, and waits for its next start.</summary>
+    /// <summary>Whether the pod is unready only because a worker has finished, and waits for its next start.</summary>
     public bool IsResting(long now) => Containers.Any(container => !container.IsReady)
         && Containers.All(container => container.IsReady
             || (container.AwaitsRestart && container.LastExit?.HasWorked == true))
@@ -139,7 +142,7 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
     public bool IsWorking(long now) => IsReady || IsResting(now);
 
-    /// <param name="warnings">All about this pod.</param>
+    /// <param name="warnings">All warnings about this pod.</param>
     public PodFacts AddProbeKills(List<WarningFacts> warnings) =>
         this with { Containers = [.. Containers.Select(new ProbeKills(warnings, GraceMs).AddTo)] };
 
@@ -173,7 +176,7 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
         var main = json.Find("status").ListItems("containerStatuses");
         var isOver = !IsLive || (!IsServer && main.Count > 0
             && main.TrueForAll(status => status.Find("state").Find("terminated").IsObject()));
-        // Such as a preemption, or the shutdown of its node.
+        // A disruption is, for example, a preemption or the shutdown of the pod's node.
         var isDisrupted = !IsLive && json.Find("status").FindCondition("DisruptionTarget", isTrue: true).IsObject();
         var readyUntil = WasReady ? ReadinessSince : 0;
         var place = new ContainerPlace(IsServer, isDisrupted && EvictedAt == 0, IsReady ? long.MaxValue : readyUntil);
@@ -188,7 +191,8 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
         foreach (var status in main)
         {
-            // A pod with two workers is unready whenever one of them rests, so it says little about the other.
+            // A pod with two workers is unready whenever one of them is between runs, so its readiness says little
+            // about the other.
             var isTakenAsReady = WasReady && main.Count > 1 && !json.Find("spec").ListItems("containers").Exists(spec =>
                 spec.ReadText("name") == status.ReadText("name") && spec.Find("readinessProbe").IsObject());
             var own = isTakenAsReady ? place with { ReadyUntil = long.MaxValue } : place;

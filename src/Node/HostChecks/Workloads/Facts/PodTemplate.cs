@@ -23,7 +23,8 @@ internal sealed record PodTemplate(ulong Hash, string[] Images)
             hash.GetCurrentHashAsUInt64(), [.. containers.Select(container => container.ReadText("image"))]);
     }
 
-    /// <summary>Names the first image that was replaced, which may be that of a sidecar.</summary>
+    /// <summary>Describes the change from a former template. It names the first image that was replaced, which may be a
+    /// sidecar's.</summary>
     public Deploy CreateDeploy(PodTemplate former, ObjectKey workload, long at)
     {
         var from = former.Images.Except(Images).FirstOrDefault();

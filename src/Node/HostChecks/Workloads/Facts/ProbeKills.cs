@@ -1,15 +1,18 @@
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
-/// <summary>Finds the exits that the kubelet has forced after a failed liveness or startup probe. A server that
-/// handles SIGTERM then reads "Completed", like a worker that has finished, and only events tell. It is pure.</summary>
-/// <param name="warnings">All about one pod.</param>
-/// <param name="graceMs">How long its containers may take to stop.</param>
+/// <summary>Finds the exits that the kubelet forced after a failed liveness or startup probe. A server that handles
+/// SIGTERM then shows "Completed", like a worker that has finished, and only the events reveal the difference. Has no
+/// side effects.</summary>
+/// <param name="warnings">All warnings about one pod.</param>
+/// <param name="graceMs">How long the pod's containers may take to stop.</param>
 internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
 {
-    /// <summary>From the last failed probe to the exit of a container that stops at once, on a busy node.</summary>
+    /// <summary>The longest time from the last failed probe to the exit of a container that stops at once, on a busy
+    /// node.</summary>
     private const long PromptMsMax = 10_000;
 
-    /// <summary>Workers have grace periods of hours, within which any old failure would fall.</summary>
+    /// <summary>Caps the grace period that is considered. Workers can have grace periods of hours, which would match
+    /// any old failure.</summary>
     private const long GraceMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>Kubernetes' default for the failures in a row that end a container.</summary>
@@ -18,7 +21,8 @@ internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
     /// <summary>After this many warnings about a pod, the kubelet sends only one in five minutes.</summary>
     private const int EventBurst = 25;
 
-    /// <summary>The other warnings about the pod compete for that one.</summary>
+    /// <summary>How old a probe event may be while events are throttled, because the pod's other warnings compete for
+    /// the one event in five minutes.</summary>
     private const long ThrottledAgeMsMax = 30 * TimeSpan.MillisecondsPerMinute;
 
     private readonly bool _isThrottled = warnings.Sum(warning => (long)warning.Count) >= EventBurst;
@@ -51,21 +55,23 @@ internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
         var slow = suspects.Find(failure => IsJustBefore(failure, exit, PromptMsMax + Math.Min(graceMs, GraceMsMax)));
         if (slow is not null) return slow.Message;
 
-        // An event has only its first and last time, so a probe that fails in every run stands for those between.
+        // An event has only its first and last time, so a probe that fails in every run is assumed to explain the exits
+        // in between.
         if (count < 2L * Math.Max(restarts, FailureThreshold)) return null;
         var lagMs = _isThrottled ? ThrottledAgeMsMax : 0;
         return suspects.Find(failure => failure.FirstAt <= exit.At && exit.At <= failure.At + lagMs)?.Message;
     }
 
-    /// <summary>A probe that keeps failing ends each run after the same time, also when its events are dropped.
-    /// </summary>
+    /// <summary>Attributes an exit to the previous run's probe if both runs lasted about equally long. A probe that
+    /// keeps failing behaves so even when its events are dropped.</summary>
     private string? FindRepeatedProbe(ContainerExit exit, ContainerExit? previous)
     {
         if (!_isThrottled || previous is null || previous.FailedProbe.Length == 0) return null;
         return Math.Abs(exit.RunMs - previous.RunMs) <= 2 * PromptMsMax ? previous.FailedProbe : null;
     }
 
-    /// <summary>Both times are cut to seconds, and the event is recorded beside the kill.</summary>
+    /// <summary>Whether a probe failed just before an exit. Both times are truncated to seconds, and the event is
+    /// recorded concurrently with the kill.</summary>
     private static bool IsJustBefore(WarningFacts failure, ContainerExit exit, long withinMs) =>
         failure.At >= Math.Max(exit.StartedAt, exit.At - withinMs)
         && failure.At <= exit.At + (failure.Probe == ProbeKind.Liveness ? TimeSpan.MillisecondsPerSecond : 0);

@@ -2,15 +2,16 @@ using Weir.Node.HostChecks.Model;
 
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
-/// <summary>Since when a pod has been unready for most of the time. A recovery of less than a minute does not restart
-/// it. Times are milliseconds since the epoch.</summary>
-/// <param name="Since">0 if it is not running.</param>
+/// <summary>Tracks since when a pod has been unready for most of the time. A recovery of less than a minute does not
+/// restart the clock. Times are milliseconds since the epoch.</summary>
+/// <param name="Since">When the unready period began; 0 if the clock is not running.</param>
 /// <param name="LeadMs">How much longer the pod has been unready than ready, at its last transition.</param>
 internal readonly record struct UnreadyClock(long Since, long LeadMs)
 {
     private const long RecoveryMsMin = TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>After a long outage, a pod that is mostly ready again must soon count as recovered.</summary>
+    /// <summary>Caps the lead, so that after a long outage a pod that is mostly ready soon counts as
+    /// recovered.</summary>
     private const long LeadMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>How long the pod has to stay ready to stop the clock.</summary>
@@ -20,7 +21,7 @@ internal readonly record struct UnreadyClock(long Since, long LeadMs)
     public static UnreadyClock Follow(PodFacts? before, PodFacts pod)
     {
         var restarted = new UnreadyClock(pod.IsReady ? 0 : pod.ReadinessSince, 0);
-        // A new watcher cannot tell a brief recovery from a lasting one yet.
+        // A new watcher cannot yet distinguish a brief recovery from a lasting one.
         if (before is null) return pod.IsReady ? restarted with { LeadMs = RecoveryMsMin } : restarted;
         var clock = before.Unready;
         var elapsedMs = pod.ReadinessSince - before.ReadinessSince;

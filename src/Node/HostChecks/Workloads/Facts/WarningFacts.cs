@@ -7,26 +7,28 @@ namespace Weir.Node.HostChecks.Workloads.Facts;
 internal enum ProbeKind : byte { None, Readiness, Liveness, Startup }
 
 /// <summary>An event of the type Warning.</summary>
-/// <param name="At">Its last occurrence, in milliseconds since the epoch.</param>
+/// <param name="At">The event's last occurrence, in milliseconds since the epoch.</param>
 internal sealed partial record WarningFacts(ObjectKey About, string Reason, string Message, int Count, long At)
 {
-    /// <summary>The pod's status says only "ContainerCreating" then. A volume that is still attached to another node
-    /// has another message: that takes minutes after a drain.</summary>
+    /// <summary>Whether the warning explains why a pod cannot start, while its status shows only "ContainerCreating". A
+    /// volume that is still attached to another node has a different message and does not count, because detaching
+    /// takes minutes after a drain.</summary>
     public bool BlocksStart => Reason == "FailedCreatePodSandBox"
         || (Reason == "FailedMount" && Message.StartsWith("MountVolume.SetUp failed", StringComparison.Ordinal));
 
     /// <summary>The API server has rejected a pod of this controller.</summary>
     public bool BlocksCreation => Reason == "FailedCreate";
 
-    /// <summary>Whether a rule reads it.</summary>
+    /// <summary>Whether any workload rule uses this warning.</summary>
     public bool IsEvidence => BlocksStart || BlocksCreation || Probe != ProbeKind.None;
 
     public long FirstAt { get; private init; }
 
-    /// <summary>A StatefulSet gives each new pod the name of the last. "" if the event does not say.</summary>
+    /// <summary>The UID of the involved object; "" if the event has none. It is needed because a StatefulSet reuses pod
+    /// names.</summary>
     public string Uid { get; private init; } = "";
 
-    /// <summary>"" unless it is about one container.</summary>
+    /// <summary>The container's name; "" unless the event is about one container.</summary>
     public string Container { get; private init; } = "";
 
     /// <summary>The probe that has failed.</summary>
@@ -43,7 +45,7 @@ internal sealed partial record WarningFacts(ObjectKey About, string Reason, stri
         ];
         var message = json.ReadText("message").Trim();
         var probe = json.ReadText("reason") == "Unhealthy" ? FindProbe(message) : ProbeKind.None;
-        // Notifications quote it, and the query of a probe's URL can have a token.
+        // Removes URL queries, because notifications quote the message, and a probe's URL can contain a token.
         if (probe != ProbeKind.None) message = UrlQuery().Replace(message, "$1").ReplaceLineEndings(" ");
         return new WarningFacts(
             new ObjectKey(about.ReadText("kind"), about.ReadText("namespace"), about.ReadText("name")),

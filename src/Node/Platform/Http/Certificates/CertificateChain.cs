@@ -4,13 +4,14 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Weir.Node.Platform.Http.Certificates;
 
-/// <summary>What one side of a TLS connection shows of itself.</summary>
+/// <summary>Loads the certificate chain and key that Weir presents in a TLS handshake.</summary>
 internal static class CertificateChain
 {
     private const string Ed25519 = "1.3.101.112", Ed448 = "1.3.101.113";
 
     /// <param name="pem">The certificate, then the intermediate authorities that the other side may not know.</param>
-    /// <exception cref="CryptographicException">One is malformed, or the key is not the certificate's.</exception>
+    /// <exception cref="CryptographicException">A certificate or the key is malformed, or the key does not match the
+    /// certificate.</exception>
     public static SslStreamCertificateContext Of(string pem, string? key)
     {
         var chain = new X509Certificate2Collection();
@@ -37,7 +38,8 @@ internal static class CertificateChain
         }
     }
 
-    /// <summary>PKCS #8 has its own label, and OpenSSL's traditional format has a header.</summary>
+    /// <summary>Whether a PEM key is encrypted. PKCS #8 marks that with its own label, and OpenSSL's traditional format
+    /// with a header.</summary>
     private static bool IsEncrypted(string key) =>
         key.Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal)
         || key.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal);

@@ -7,7 +7,8 @@ namespace Weir.Node.Platform.Http.Certificates;
 /// <summary>Names certificates and their dates in messages.</summary>
 internal static class CertificateText
 {
-    /// <summary>A peer chooses its names, and the rest of a message must still fit.</summary>
+    /// <summary>Names are truncated to this length, because the peer chooses them, and the rest of a message must still
+    /// fit.</summary>
     private const int NameLengthMax = 100;
 
     /// <returns>For example <c>"CN=loki" (expired on 2026-01-31 12:00 UTC)</c>.</returns>

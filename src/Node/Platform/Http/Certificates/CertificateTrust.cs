@@ -9,7 +9,7 @@ internal sealed class UntrustedCertificateException(string message) : Authentica
 
 /// <summary>Verifies the chains of peers, for clients and listeners. As in Go, every trusted certificate is an anchor,
 /// while .NET accepts only a chain that ends in a root.</summary>
-/// <param name="anchors">Null: those of the system.</param>
+/// <param name="anchors">The trusted certificates; null for those of the system.</param>
 /// <param name="purpose">The extended key usage that the chain must allow; null for any.</param>
 internal sealed class CertificateTrust(X509Certificate2Collection? anchors, string? purpose)
 {
@@ -19,15 +19,16 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     private const X509ChainStatusFlags UnknownIssuer =
         X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
-    /// <summary>Well below the usual 10 s of a request, so that the error names the certificate.</summary>
+    /// <summary>The timeout for downloading an issuer. It is well below the usual 10 s of a request, so that the error
+    /// names the certificate.</summary>
     private static readonly TimeSpan DownloadTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>RSA with MD2, MD4 and MD5. Such signatures can be forged, but the runtime accepts them.</summary>
     private static readonly string?[] BrokenSignatures =
         ["1.2.840.113549.1.1.2", "1.2.840.113549.1.1.3", "1.2.840.113549.1.1.4"];
 
-    /// <summary>For the chain that the runtime builds before it calls a handshake's callback. By default, it would
-    /// download issuers for that.</summary>
+    /// <summary>Creates the policy for the chain that the runtime builds before it calls the handshake's callback. The
+    /// default policy would download issuers for that chain.</summary>
     public X509ChainPolicy CreatePolicy()
     {
         var policy = new X509ChainPolicy
@@ -46,7 +47,7 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     /// <summary>Verifies a server against each of the trusts. Downloads issuers only if all fail without them.
     /// </summary>
     /// <returns>When the verified chain expires.</returns>
-    /// <exception cref="UntrustedCertificateException">No trust accepts it.</exception>
+    /// <exception cref="UntrustedCertificateException">None of the trusts accepts the server's certificate.</exception>
     public static DateTime VerifyServer(CertificateTrust[] trusts, PeerCertificate server)
     {
         var verdicts = Array.ConvertAll(trusts, trust => trust.Verify(server, mayDownload: false));
@@ -62,7 +63,7 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
             : throw new UntrustedCertificateException($"the server's certificate is not trusted: {best.Problem}");
     }
 
-    /// <summary>Applies Weir's further rules to a handshake whose chain the runtime has found valid.</summary>
+    /// <summary>Applies Weir's additional rules to a handshake whose chain the runtime has found valid.</summary>
     public bool TryConfirm(PeerCertificate server, out DateTime expiresAt)
     {
         var verdict = Judge(server, [.. server.Handshake!.ChainElements], isValidToRoot: true);
@@ -70,7 +71,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         return verdict.IsTrusted;
     }
 
-    /// <summary>Downloads nothing: a stranger must not make a listener fetch a URL.</summary>
+    /// <summary>Verifies a client's certificate. It downloads no issuers, because an unauthenticated client must not
+    /// make a listener fetch a URL.</summary>
     /// <returns>Why the client is rejected; null if it is trusted.</returns>
     public string? FindClientProblem(X509Certificate? certificate, X509Chain? presented)
     {
@@ -91,7 +93,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         return VerifyOtherChains(peer, verdict).FirstOrDefault(other => other.IsTrusted, verdict);
     }
 
-    /// <summary>The runtime builds one chain, while Go accepts any that is valid.</summary>
+    /// <summary>Tries alternative chains, because the runtime builds only one, while Go accepts any valid
+    /// chain.</summary>
     private IEnumerable<Verdict> VerifyOtherChains(PeerCertificate peer, Verdict first)
     {
         if (first.HasOutdatedIssuer) yield return VerifyWithCurrentIssuers(peer);
@@ -107,8 +110,9 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         }
     }
 
-    /// <summary>The runtime looks at the peer's certificates only if those that it knows give no chain. So an expired
-    /// copy of a CA, among the anchors or in its cache, hides the renewed one that the peer sends.</summary>
+    /// <summary>Verifies the chain again without the expired CA certificates. The runtime uses the peer's certificates
+    /// only if the known ones give no chain, so an expired copy of a CA, among the anchors or in its cache, hides the
+    /// renewed one that the peer sends.</summary>
     private Verdict VerifyWithCurrentIssuers(PeerCertificate peer)
     {
         var all = anchors ?? [.. ReadSystemStore(StoreName.Root), .. ReadSystemStore(StoreName.CertificateAuthority)];
@@ -166,8 +170,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         return new Verdict(problem) { LacksIssuer = last.Subject != last.Issuer };
     }
 
-    /// <summary>Refuses what the runtime accepts, and Go does not.</summary>
-    /// <param name="path">From the leaf to the anchor, whose own signature vouches for nothing.</param>
+    /// <summary>Rejects chains that the runtime accepts, but Go does not.</summary>
+    /// <param name="path">The chain from the leaf to the anchor. The anchor's own signature is irrelevant.</param>
     private static Verdict JudgeValidPath(
         PeerCertificate peer, List<X509Certificate2> path, X509Certificate2Collection known)
     {
@@ -191,8 +195,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     private static Verdict Refuse(X509Certificate2 certificate, string defect) =>
         new($"{CertificateText.Describe(certificate)} {defect}");
 
-    /// <summary>The runtime prefers the issuers that it has cached, so a chain can have another certificate of a CA
-    /// than the server has sent.</summary>
+    /// <summary>Whether another certificate is a valid copy of the same CA. The runtime prefers cached issuers, so a
+    /// chain can contain a different certificate of a CA than the one that the server sent.</summary>
     private static bool CanReplace(X509Certificate2 other, X509Certificate2 authority) =>
         other.Subject == authority.Subject && other.GetPublicKey().SequenceEqual(authority.GetPublicKey())
         && IsCurrent(other);
@@ -203,8 +207,9 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         return now >= certificate.NotBefore.ToUniversalTime() && now <= certificate.NotAfter.ToUniversalTime();
     }
 
-    /// <summary>OpenSSL checks signatures and constraints even in a chain without a root. For the last certificate of
-    /// such a chain, it skips the dates and is lenient about the CA flag.</summary>
+    /// <summary>Returns what is wrong with one certificate of a chain, or null. OpenSSL checks signatures and
+    /// constraints even in a chain without a root, but for the last certificate of such a chain it skips the dates and
+    /// is lenient about the CA flag.</summary>
     private string? FindDefect(X509ChainElement element, bool isIssuer)
     {
         var certificate = element.Certificate;

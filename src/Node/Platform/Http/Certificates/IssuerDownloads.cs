@@ -4,12 +4,13 @@ namespace Weir.Node.Platform.Http.Certificates;
 
 /// <summary>Keeps the runtime from downloading the issuer URLs of certificates, except within <see cref="Allow"/>.
 /// </summary>
-/// <remarks>Akka's listener and the RabbitMQ client accept no chain policy, and .NET has no switch for the process. It
-/// downloads through <see cref="HttpClient.DefaultProxy"/>, so this class takes that place. Every HTTP client of Weir
-/// must therefore choose its own proxy, or none.</remarks>
+/// <remarks>Akka's listener and the RabbitMQ client accept no chain policy, and .NET has no process-wide switch. .NET
+/// downloads issuers through <see cref="HttpClient.DefaultProxy"/>, so this class installs itself as that proxy. Every
+/// HTTP client of Weir must therefore choose its own proxy, or none.</remarks>
 internal sealed class IssuerDownloads : IWebProxy
 {
-    /// <summary>The runtime rejects the scheme before it opens a connection.</summary>
+    /// <summary>A proxy URL that makes downloads fail: the runtime rejects its scheme before it opens a
+    /// connection.</summary>
     private static readonly Uri Blocked = new("blocked://issuer-downloads");
 
     private static readonly AsyncLocal<bool> IsAllowed = new();
@@ -26,7 +27,7 @@ internal sealed class IssuerDownloads : IWebProxy
         set => _environment.Credentials = value;
     }
 
-    /// <summary>Call it before the first handshake of the process.</summary>
+    /// <summary>Blocks issuer downloads. Call this before the first handshake of the process.</summary>
     public static void Restrict() => HttpClient.DefaultProxy = new IssuerDownloads();
 
     public static T Allow<T>(Func<T> buildChain)

@@ -22,7 +22,7 @@ internal static class NameConstraints
         return extension is null || Allow(extension.RawData, host);
     }
 
-    /// <returns>Also false if the extension is malformed.</returns>
+    /// <returns>Whether the constraints allow the host. False if the extension is malformed.</returns>
     public static bool Allow(byte[] extension, string host)
     {
         try

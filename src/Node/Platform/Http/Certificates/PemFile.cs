@@ -20,12 +20,13 @@ internal static class PemFile
                 + "openssl pkcs12 -nodes, and a .p7b with openssl pkcs7 -inform der -print_certs");
         }
 
-        // The reader follows a byte order mark.
+        // StreamReader detects the encoding from a byte order mark.
         using var reader = new StreamReader(new MemoryStream(bytes));
         return reader.ReadToEnd();
     }
 
-    /// <summary>As in Go, a damaged certificate does not make the others of a CA bundle unusable.</summary>
+    /// <summary>Parses a CA bundle. As in Go, a damaged certificate is skipped, and does not make the others
+    /// unusable.</summary>
     public static X509Certificate2Collection ParseBundle(ReadOnlySpan<char> pem)
     {
         var certificates = new X509Certificate2Collection();

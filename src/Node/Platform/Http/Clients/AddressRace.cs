@@ -7,7 +7,7 @@ namespace Weir.Node.Platform.Http.Clients;
 /// one after another, so an address that drops packets would use up the whole timeout.</summary>
 internal static class AddressRace
 {
-    /// <summary>The head start of each attempt, as section 5 recommends.</summary>
+    /// <summary>The delay before the next address is tried, as section 5 of RFC 8305 recommends.</summary>
     public static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
 
     public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancel) =>
@@ -40,7 +40,7 @@ internal static class AddressRace
                 if (first is not Task<T> attempt) continue;
                 running.Remove(attempt);
                 if (attempt.Exception?.InnerException is not SocketException fault) return await attempt;
-                // A refusal tells more than the missing route of the other family.
+                // A refused connection is a more useful error than a missing route for the other address family.
                 if (failure?.SocketErrorCode != SocketError.ConnectionRefused) failure = fault;
             }
 
@@ -64,7 +64,8 @@ internal static class AddressRace
         return new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     }
 
-    /// <summary>Keeps the resolver's order within each family, and begins with its first address.</summary>
+    /// <summary>Interleaves IPv6 and IPv4 addresses. It keeps the resolver's order within each family, and begins with
+    /// the resolver's first address.</summary>
     private static IEnumerable<IPAddress> AlternateFamilies(IPAddress[] addresses) => addresses
         .GroupBy(address => address.AddressFamily).SelectMany(family => family.Index())
         .OrderBy(ranked => ranked.Index).Select(ranked => ranked.Item);

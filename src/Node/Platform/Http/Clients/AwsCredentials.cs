@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Signs each request with keys that may be lent and renewed.</summary>
+/// <summary>Signs each request with AWS Signature Version 4. The keys may be temporary, and are then renewed.</summary>
 internal sealed class AwsCredentials : Credentials
 {
     /// <summary>Amazon Managed Service for Prometheus.</summary>
@@ -14,7 +14,7 @@ internal sealed class AwsCredentials : Credentials
     private readonly TimeProvider _time;
     private readonly string _service;
 
-    /// <param name="environment">Values of variables; null where one is not set.</param>
+    /// <param name="environment">Returns the value of an environment variable, or null if it is not set.</param>
     public AwsCredentials(SigV4Options options, Func<string, string?> environment, TimeProvider time)
     {
         _time = time;
