@@ -12,7 +12,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking;
 
-/// <summary>Checks a configuration: before it runs, and on a node that runs.</summary>
+/// <summary>Registers the commands and API routes that check a configuration, before it runs or on a running
+/// node.</summary>
 internal static class CheckingFeature
 {
     public static IEnumerable<Command> CreateCommands(AdoptService? adoptService) =>
@@ -21,7 +22,7 @@ internal static class CheckingFeature
         DoctorCommand.Create(new HostInspection { ChecksNetwork = true }),
     ];
 
-    /// <param name="reader">The node's own.</param>
+    /// <param name="reader">The reader with which the node loads its own configuration.</param>
     public static IEnumerable<IAdminRoutes> CreateRoutes(
         NodeSettings settings, ConfigurationReader reader, ConfigurationState state,
         Func<IReadOnlyList<ComponentState>> running)
@@ -44,7 +45,8 @@ internal static class CheckingFeature
         };
     }
 
-    /// <summary>Lets writers ask this node for plans.</summary>
+    /// <summary>Lets writers ask this node to predict the effect of a candidate configuration (<c>weir config
+    /// plan</c>).</summary>
     /// <returns>The routes that plan for this node alone.</returns>
     public static IAdminRoutes ServePlans(
         HostPlanner planner, NodeSettings settings, ConfigurationState state, ClusterPart cluster,

@@ -9,34 +9,36 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Checking.Doctor;
 
-/// <param name="InForce">Credentials are stars; null: the file is new.</param>
-/// <param name="OnDisk">The same; null: the file is gone.</param>
-/// <param name="IsChanged">On disk is another text than in force. Where both look the same, a credential
+/// <param name="InForce">The running text, with credentials masked. Null if the file is new.</param>
+/// <param name="OnDisk">The text on disk, with credentials masked. Null if the file was removed.</param>
+/// <param name="IsChanged">Whether the two texts differ. If they look the same after masking, a credential
 /// differs.</param>
 internal sealed record ConfigurationFile(string Name, string? InForce, string? OnDisk, bool IsChanged);
 
-/// <summary>The configuration in force beside that on disk.</summary>
-/// <param name="File">As it was named.</param>
-/// <param name="IsValid">A reload would take over what is on disk.</param>
-/// <param name="Findings">What is wrong with what is on disk, as <c>weir validate</c> finds it.</param>
+/// <summary>Compares the running configuration with the files on disk.</summary>
+/// <param name="File">The path of the configuration, as the user gave it.</param>
+/// <param name="IsValid">Whether a reload would accept the files on disk.</param>
+/// <param name="Findings">The errors and warnings that <c>weir validate</c> finds in the files on disk.</param>
 internal sealed record ConfigurationAnswer(
     string File, DateTimeOffset InForceSince, bool IsValid, IReadOnlyList<ConfigurationFile> Files,
     IReadOnlyList<FindingAnswer> Findings, IReadOnlyList<Problem>? Notes = null)
 {
-    /// <summary>They need no action, so the status omits them.</summary>
+    /// <summary>Notes about the configuration. They need no action, so <c>weir status</c> omits them.</summary>
     public IReadOnlyList<Problem> Notes { get; } = Notes ?? [];
 }
 
-/// <summary><c>/api/v1/configuration</c>: of this node. Each request reads and checks what is on disk.</summary>
-/// <param name="path">Null: the built-in configuration.</param>
-/// <param name="reader">Makes one that finds all mistakes.</param>
+/// <summary>Serves <c>/api/v1/configuration</c> for this node. Each request reads and checks the files on
+/// disk.</summary>
+/// <param name="path">Null if the node runs the built-in configuration.</param>
+/// <param name="reader">Creates a reader that reports all mistakes, including those that do not prevent
+/// loading.</param>
 internal sealed class ConfigurationRoutes(ConfigurationState state, string? path, Func<ConfigurationReader> reader)
     : IAdminRoutes
 {
     /// <summary>Names a configuration that has no path.</summary>
     public string Name { get; init; } = BuiltInConfiguration.Name;
 
-    /// <summary>Null: checks need the system's temporary folder.</summary>
+    /// <summary>The fallback for temporary files. If it is null, checks need the system's temporary folder.</summary>
     public ScratchFolder? Scratch { get; init; }
 
     public Fault? HostNameNote { get; init; }

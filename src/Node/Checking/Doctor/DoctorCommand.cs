@@ -14,15 +14,15 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Checking.Doctor;
 
-/// <summary><c>weir doctor</c>: all that is wrong with a running node in one list, each with its remedy. The node
-/// checks its configuration itself, so the findings are true for its user, environment and container.</summary>
+/// <summary><c>weir doctor</c>: lists all problems of a running node, each with its remedy. The node checks its
+/// configuration itself, so the findings apply to its user, environment and container.</summary>
 internal static class DoctorCommand
 {
     private const string ConfigurationPath = "/api/v1/configuration";
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
 
-    /// <param name="host">Answers for this host.</param>
+    /// <param name="host">Inspects the files, sockets and variables of this machine.</param>
     public static Command Create(IHostInspection host)
     {
         var options = new AdminClient.Options();
@@ -70,7 +70,8 @@ internal static class DoctorCommand
         return command;
     }
 
-    /// <summary>If a node runs this file, prints what only its user and sandbox reveal.</summary>
+    /// <summary>If a running node uses this file, prints the further findings that appear only with that node's user
+    /// and sandbox.</summary>
     /// <returns>The number of findings printed.</returns>
     private static async Task<int> PrintNodeFindingsAsync(
         AdminClient.Options options, ParseResult parsed, string path, ReadConfiguration read, CancellationToken cancel)
@@ -156,7 +157,7 @@ internal static class DoctorCommand
     private static IEnumerable<Problem> FindInConfiguration(string node, ConfigurationAnswer configuration)
     {
         foreach (var finding in configuration.Findings) yield return CreateProblem(node, finding);
-        if (!configuration.IsValid) yield break; // a reload would be refused
+        if (!configuration.IsValid) yield break; // a reload would be rejected
         foreach (var file in configuration.Files.Where(file => file.IsChanged))
         {
             yield return Problem.Create(
@@ -164,7 +165,8 @@ internal static class DoctorCommand
         }
     }
 
-    /// <summary>An upgrade of the package leaves the former program running.</summary>
+    /// <summary>Reports a node whose version differs from that of this binary. A package upgrade leaves the old process
+    /// running.</summary>
     internal static IEnumerable<Problem> FindOtherVersion(string node, ClusterAnswer cluster) => cluster.Members
         .Where(member => member.Id == cluster.Node && member.Version != NodeVersion.Text)
         .Select(member => Problem.Create(

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Checking.Doctor;
 
-/// <summary>A mistake in a configuration, for programs: docs/reference/config-doctor.md.</summary>
+/// <summary>An error or warning about a configuration, in the JSON form of docs/reference/config-doctor.md.</summary>
 internal sealed record FindingAnswer(
     string File, int Line, int Column, int Length, string Severity, string? Code, string Cause, string? Remedy)
 {

@@ -7,7 +7,7 @@ namespace Weir.Node.Checking.Doctor;
 internal sealed record ValidationAnswer(
     bool Valid, int Components, int Errors, int Warnings, IReadOnlyList<FindingAnswer> Findings);
 
-/// <summary>What <c>weir validate --format=json</c> prints, for CI: docs/reference/config-doctor.md.</summary>
+/// <summary>Renders the output of <c>weir validate --format=json</c>. See docs/reference/config-doctor.md.</summary>
 internal static class FindingsJson
 {
     public static string Render(ReadConfiguration read) => JsonText.Write(new ValidationAnswer(

@@ -14,8 +14,9 @@ internal sealed class FleetRoles(NodeSettings settings, ConfigurationState state
     private readonly bool _isWriter = !settings.IsHost && Membership.Read(settings.StoragePath) is { IsWriter: true };
 
     /// <summary>Finds the role of this machine's node without asking it.</summary>
-    /// <param name="service">Null if a file is checked by itself. Only a host's membership counts then.</param>
-    /// <returns>Null if it is unknown.</returns>
+    /// <param name="service">The settings of the systemd service, or null to look in the usual storage folders. In that
+    /// case, only the host role is detected.</param>
+    /// <returns>Null if the role is unknown.</returns>
     public static FleetRole? FindLocal(NodeSettings? service)
     {
         if (service is null)
@@ -39,7 +40,7 @@ internal sealed class FleetRoles(NodeSettings settings, ConfigurationState state
         return broker.IsWriter ? FleetRole.Host | FleetRole.Writer : FleetRole.Host;
     }
 
-    /// <returns>Null if the membership cannot be read, as without root.</returns>
+    /// <returns>Null if the membership file cannot be read, for example without root.</returns>
     private static FleetRole? ReadRole(string storage)
     {
         try

@@ -9,11 +9,11 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Checking.Doctor;
 
-/// <summary><c>weir validate PATH</c>: every mistake at once, also those that do not keep a configuration from
-/// running; exit code 1 if there is an error.</summary>
+/// <summary><c>weir validate PATH</c>: reports all mistakes at once, including those that do not prevent the
+/// configuration from running. The exit code is 1 if there is an error.</summary>
 internal static class ValidateCommand
 {
-    /// <param name="host">Answers for this host.</param>
+    /// <param name="host">Inspects the files, sockets and variables of this machine.</param>
     /// <param name="adoptService">Null on a host without systemd, where the path is required.</param>
     public static Command Create(IHostInspection host, AdoptService? adoptService = null)
     {
@@ -36,7 +36,7 @@ internal static class ValidateCommand
         path.AddTo(command, isRequired: adoptService is null);
         stability.AddTo(command);
         format.AddTo(command);
-        new IdleFlags("--log.level", "--server.http.ui-path-prefix").AddTo(command); // of `promtail -check-syntax`
+        new IdleFlags("--log.level", "--server.http.ui-path-prefix").AddTo(command); // as in `promtail -check-syntax`
         command.SetAction(async (parsed, cancel) =>
         {
             var streams = parsed.InvocationConfiguration;
@@ -77,8 +77,8 @@ internal static class ValidateCommand
         else output.WriteLine($"{path} is valid: {Count(read.Plans.Count, "component")}{warnings}");
     }
 
-    /// <param name="role">Null: the file is a host's if no destination has an endpoint, and else a standalone node's.
-    /// </param>
+    /// <param name="role">If null, the file is checked for a host if no destination has an endpoint, and otherwise for
+    /// a standalone node.</param>
     private static ReadConfiguration Read(
         string path, FleetRole? role, Func<FleetRole?, ConfigurationReader> createReader, TextWriter errors)
     {

@@ -22,8 +22,10 @@ internal static class VariableFindings
             new Diagnostic(DiagnosticSeverity.Warning, Place, fault.Cause, fault.Remedy) { Code = "alerting" });
     }
 
-    /// <param name="service">Null: a file is checked with the caller's environment.</param>
-    /// <param name="isOffline">The receiver's URL is a secret, which is missing here.</param>
+    /// <param name="service">The settings of the systemd service, or null to check a file with the caller's
+    /// environment.</param>
+    /// <param name="isOffline">Whether the file is for another machine. The receiver's URL is a secret, which is
+    /// missing here.</param>
     public static IEnumerable<Diagnostic> List(ReadConfiguration read, ServiceSettings? service, bool isOffline)
     {
         // An invalid configuration has not read all of its variables.

@@ -17,9 +17,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking.Planning;
 
-/// <param name="Length">Of one sample. Zero checks the candidate without lines.</param>
+/// <param name="Length">The duration of one sample. Zero checks the candidate without sampling lines.</param>
 /// <param name="DroppingMax">How long samples are repeated while the candidate delivers none of their lines.</param>
-/// <param name="QuietMax">How long they are repeated while the node itself delivers none.</param>
+/// <param name="QuietMax">How long samples are repeated while the running configuration delivers no lines
+/// either.</param>
 internal sealed record SampleTimes(TimeSpan Length, TimeSpan DroppingMax = default, TimeSpan QuietMax = default);
 
 /// <summary>Predicts the effect of a candidate configuration on this node. It sends nothing and moves no position.
@@ -33,17 +34,19 @@ internal sealed class HostPlanner(
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Null: plans need the system's temporary folder.</summary>
+    /// <summary>The fallback for temporary files. If it is null, plans need the system's temporary folder.</summary>
     public ScratchFolder? Scratch { get; init; }
 
-    /// <summary>The writers' endpoints for a destination; none outside a fleet.</summary>
+    /// <summary>Returns the writers' endpoints for a destination. The list is empty outside a fleet.</summary>
     public Func<string, IReadOnlyList<EndpointRoute>> FindRoutes { get; init; } = _ => [];
 
-    /// <param name="plan">It has ended. The message of its exception could quote a sampled line.</param>
+    /// <param name="plan">A completed task. If it failed, only the exception's type is reported, because the message
+    /// could quote a sampled line.</param>
     public static HostPlan GetResult(Task<HostPlan> plan) => plan.IsCompletedSuccessfully ? plan.Result
         : new() { Failure = $"the evaluation was aborted ({plan.Exception?.InnerException?.GetType().Name})" };
 
-    /// <summary>Plans a revision before its trial. The plans of operators cannot crowd it out.</summary>
+    /// <summary>Predicts the effect of a revision before the host tries it. The limit on concurrent plans does not
+    /// apply, so operators' plans cannot block a rollout.</summary>
     public async Task<RevisionForecast> ForecastAsync(
         ReadConfiguration candidate, RunRevision order, CancellationToken cancel)
     {
@@ -166,7 +169,8 @@ internal sealed class HostPlanner(
     private static bool HasSources(ReplayGraph graph) =>
         graph.Components.Any(component => ComponentKinds.IsSource(component.Name));
 
-    /// <summary>Text that comes from the candidate rather than from log lines.</summary>
+    /// <summary>Lists the text that a plan may show because it comes from the candidate rather than from log
+    /// lines.</summary>
     private static IEnumerable<string> ListConfigured(ReadConfiguration candidate, ReplayGraph graph) =>
     [
         HostName.Short, HostName.Full, ServiceName.Unknown, "job REDACTED-SECRET",

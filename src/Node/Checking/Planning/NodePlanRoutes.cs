@@ -13,10 +13,11 @@ using Weir.Routing.Fleet;
 namespace Weir.Node.Checking.Planning;
 
 /// <param name="KeyFolder">Contains the <see cref="PlanKey"/>.</param>
-/// <param name="RunsFolder">The node is in no cluster, and its configuration is a folder.</param>
+/// <param name="RunsFolder">Whether the node is outside any cluster and its configuration is a folder.</param>
 internal sealed record NodePlanSetup(string KeyFolder, bool RunsFolder);
 
-/// <summary>Plans a candidate for this node alone.</summary>
+/// <summary>Serves <c>/api/v1/plan</c>, which predicts the effect of a candidate configuration on this node
+/// alone.</summary>
 /// <remarks>Access to the API does not include the right to configure the node. Even the counts of a plan would let a
 /// candidate test guesses about files, variables and redacted text. So without a proof, the candidate must be the text
 /// that a reload would read.</remarks>

@@ -84,7 +84,8 @@ internal static class PlanCommand
             .GroupBy(host => host.Reason.Split('\n')[0], host => host.Name))
             ConfigCommand.Warn(client, $"the plan failed on {PlanPrinter.Join([.. hosts])}: {hosts.Key}");
 
-        // A path that none of a file's hosts can read is a typo. Single hosts decline it by themselves.
+        // If no host that gets a file can read its path, the path is a typo. If only some cannot, those hosts reject
+        // the revision themselves.
         var unreadable = report.Warnings.Where(one => one.Code == PlanWarning.UnreadableSource)
             .SelectMany(one => one.Hosts).ToHashSet();
         return report.Warnings.Any(one => one.Code is PlanWarning.StopsDelivery or PlanWarning.TenantHeld)

@@ -7,15 +7,17 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Checking.Planning;
 
-/// <summary>Plans a candidate for a writer. A node answers requests one at a time and within seconds, so the first
-/// request starts the plan, and later ones poll for its result.</summary>
-/// <param name="findRejection">Checks the opt-in and the signature.</param>
+/// <summary>Evaluates a candidate configuration at a writer's request. A node answers requests one at a time and within
+/// seconds, so the first request starts the plan, and later requests poll for its result.</summary>
+/// <param name="findRejection">Checks the host's opt-in and the text's signature. Returns the reason for a rejection,
+/// or null.</param>
 /// <param name="stop">Cancelled when the node stops.</param>
 internal sealed class PlanService(
     HostPlanner planner, Func<string, string?> findRejection, Func<ConfigurationReader> createReader,
     CancellationToken stop) : INodeService
 {
-    /// <summary>Includes results that no writer has fetched. The oldest of those makes room.</summary>
+    /// <summary>The most plans that are kept, including results that no writer has fetched. At the limit, the oldest
+    /// finished plan is evicted.</summary>
     private const int KeptMax = 2 * PlanLimits.ConcurrentMax;
 
     private readonly OrderedDictionary<long, Task<HostPlan>> _plans = [];
@@ -30,7 +32,7 @@ internal sealed class PlanService(
 
     private HostPlan? Start(PlanConfiguration wanted)
     {
-        // Before parsing, because loading a configuration already reads modules and variables.
+        // This check precedes parsing, because loading a configuration already reads modules and variables.
         if (findRejection(wanted.Text) is { } rejection) return new() { Errors = [$"{wanted.File}: {rejection}"] };
         if (_plans.Count >= KeptMax && !_plans.Remove(_plans.FirstOrDefault(plan => plan.Value.IsCompleted).Key))
             return HostPlan.Busy;

@@ -13,14 +13,14 @@ internal sealed record PlannedLine(
     SampledInput Input, SampledLine Line, InputReader Before, IReadOnlyList<InputReader> After);
 
 /// <summary>An entry as a destination would send it.</summary>
-/// <param name="Index">Of the sampled line; for a multiline record, of its first line.</param>
+/// <param name="Index">The index of the sampled line. For a multiline record, the index of its first line.</param>
 /// <param name="Route">The destination's id and the tenant, as in the key of a lane.</param>
 internal sealed record ReplayedLine(
     int Index, string Destination, string Tenant, LabelSet Labels, string Metadata, string Text, int Bytes,
     bool IsError, (string Destination, string Tenant) Route);
 
 /// <summary>The result of one pipeline on a sample.</summary>
-/// <param name="Output">By the index of the sampled line.</param>
+/// <param name="Output">The entries that would be sent, by the index of the sampled line.</param>
 /// <param name="Held">Lines that arrived while a stage was assembling a multiline record.</param>
 /// <param name="Partial">Multiline records that the start or end of the sample may have cut.</param>
 /// <param name="Drops">The number of lines that each rule dropped.</param>

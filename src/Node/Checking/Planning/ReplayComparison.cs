@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Sampling;
 namespace Weir.Node.Checking.Planning;
 
 /// <summary>Adds up the differences between two replays of a sample. Only its result leaves the host.</summary>
-/// <param name="configured">The words of the candidate itself.</param>
+/// <param name="configured">Allows the words that occur in the candidate configuration to be shown.</param>
 internal sealed class ReplayComparison(
     IReadOnlyList<PlannedLine> lines, Replay before, Replay after, Disclosure configured)
 {
@@ -20,7 +20,7 @@ internal sealed class ReplayComparison(
 
     public void AddTo(HostPlan plan, CancellationToken cancel)
     {
-        var recordEnd = -1; // of the candidate's last multiline record
+        var recordEnd = -1; // the last line of the candidate's latest multiline record
         foreach (var (index, line) in lines.Index())
         {
             cancel.ThrowIfCancellationRequested();

@@ -50,6 +50,6 @@ internal sealed class ReplayDestination(IComponentHost host, WriteOptions option
 
     public void Dispose()
     {
-        // Nothing is held.
+        // This inlet owns no resources.
     }
 }

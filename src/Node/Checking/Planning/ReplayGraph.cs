@@ -51,7 +51,7 @@ internal sealed class ReplayGraph : IAsyncDisposable
     /// <summary>A component has no options if it depends on something that would have to run.</summary>
     public IReadOnlyList<ComponentState> Components => _graph.Components;
 
-    /// <summary>What the replay has sent to the destinations.</summary>
+    /// <summary>The entries that the replay has sent to the destinations.</summary>
     public IReadOnlyList<ReplayedLine> Output => _output;
 
     public static bool IsLogSource(ComponentState component) =>
@@ -115,7 +115,7 @@ internal sealed class ReplayGraph : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _graph.DisposeAsync();
 
-    /// <summary>Lets time pass as idle sources do, so that held lines time out.</summary>
+    /// <summary>Advances the simulated clock in steps, as an idle source would, so that held lines time out.</summary>
     private async ValueTask IdleAsync(
         TimeSpan left, Dictionary<(SampledInput, string), FanOut> inlets, Action<SampledInput> countDrops,
         CancellationToken cancel)
@@ -148,7 +148,8 @@ internal sealed class ReplayGraph : IAsyncDisposable
         return batch;
     }
 
-    /// <summary>The node's settings and the OpenTelemetry side of a bridge take no part in a replay.</summary>
+    /// <summary>Removes the references and options of the node's settings blocks and of <c>otelcol.receiver.loki</c>,
+    /// because they take no part in a replay.</summary>
     private static ComponentPlan Detach(ComponentPlan plan) =>
         plan.Name == Bridge || (plan.Id == plan.Name && plan.Name != RemotecfgOptions.BlockName)
             ? plan with { References = [], Evaluate = _ => new PlanResult(plan.Name, []) } : plan;
@@ -189,7 +190,8 @@ internal sealed class ReplayGraph : IAsyncDisposable
         };
     }
 
-    /// <summary>Without exports, the graph leaves out the components that depend on it.</summary>
+    /// <summary>Replaces a component that does not run in a replay. If it has no exports, the graph leaves out the
+    /// components that depend on it.</summary>
     private sealed class StandIn(IComponentHost host, Func<object, object?> findExports) : IComponent, ILateExporter
     {
         public object? Status => null;

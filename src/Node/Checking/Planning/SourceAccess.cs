@@ -12,7 +12,7 @@ internal static class SourceAccess
     private const string UnixScheme = "unix://";
 
     /// <param name="former">The running source's options; null for a new source.</param>
-    /// <param name="newInputs">Those that the node does not read yet.</param>
+    /// <param name="newInputs">The inputs of the source that the node does not read yet.</param>
     /// <returns>The first obstacle, with its path; null if there is none.</returns>
     public static string? FindObstacle(object options, object? former, IEnumerable<string> newInputs) => options switch
     {

@@ -98,8 +98,8 @@ internal sealed class SourceChanges
         return choices[0];
     }
 
-    /// <summary>Each running reader of an input has its own sample, so each new reader must get only one of them.
-    /// </summary>
+    /// <summary>Returns the candidate's readers that correspond to <paramref name="current"/>. Each running reader of
+    /// an input has its own sample, so each new reader is matched to exactly one of them.</summary>
     private static List<InputReader> Match(InputReader current, List<InputReader> before, List<InputReader> after)
     {
         var unused = before.ToList();

@@ -72,7 +72,8 @@ internal sealed class SourceLabeling
     private bool IsOpaque(RuleOptions rule) => rule.Action == RelabelAction.LabelMap
         || rule.SourceLabels.Any(name => IsHidden(name) && !Copies.Exists(copy => copy.SourceLabels[0] == name));
 
-    /// <summary>Undoes this labeling, and applies the other one.</summary>
+    /// <summary>Predicts a line's labels under <paramref name="other"/> by undoing this labeling and applying that one.
+    /// Returns null if that is impossible.</summary>
     private LabelSet? Predict(LabelSet observed, SourceLabeling other, LabelSets sets)
     {
         if (!_rules.Where(IsOpaque).SequenceEqual(other._rules.Where(IsOpaque))) return null;

@@ -8,7 +8,7 @@ namespace Weir.Node.Checking.Planning;
 /// <summary>Finds the tenants that only the candidate uses, and that the writers would not deliver.</summary>
 internal static class TenantChanges
 {
-    /// <param name="before">Like <paramref name="after"/>, after its replay.</param>
+    /// <param name="before">The running pipeline. Both it and <paramref name="after"/> must have been replayed.</param>
     /// <param name="findRoutes">The writers' endpoints for a destination.</param>
     public static void Describe(
         ReplayGraph before, ReplayGraph after, Func<string, IReadOnlyList<EndpointRoute>> findRoutes,
@@ -31,8 +31,8 @@ internal static class TenantChanges
             && (rules.Contains(TenantRule.Hold) || !rules.Contains(TenantRule.Send));
     }
 
-    /// <summary>A <c>tenant_id</c> counts even if no sampled line uses it, so that quiet hosts are checked too.
-    /// </summary>
+    /// <summary>Lists the destinations and tenants that a pipeline uses. A <c>tenant_id</c> counts even if no sampled
+    /// line uses it, so that quiet hosts are checked too.</summary>
     private static IEnumerable<(string Destination, string Tenant)> List(ReplayGraph graph) =>
         graph.Output.Select(line => line.Route).Concat(
             from component in graph.Components

@@ -21,7 +21,8 @@ internal static class AlertingTrial
     /// type of receiver, and nothing is sent to it.</summary>
     private static readonly Secret UnknownUrl = new("https://ntfy.sh/unknown");
 
-    /// <param name="isOffline">Secrets are missing here, so receivers may be incomplete.</param>
+    /// <param name="isOffline">Whether the file is for another machine. Secrets are missing then, so receivers may be
+    /// incomplete.</param>
     public static ReadConfiguration Run(ReadConfiguration read, bool isOffline = false)
     {
         var plan = read.Plans?.FirstOrDefault(one => one.Name == AlertingOptions.BlockName);
@@ -83,7 +84,8 @@ internal static class AlertingTrial
             fault.Kind == AlertFaults.RuleInvalid ? null : fault.Remedy);
     }
 
-    /// <summary>Only a note, because the template can depend on labels and variables that are missing here.</summary>
+    /// <summary>Renders the receiver's body template with an example alert. A failure is only a note, because the
+    /// template can depend on labels and variables that are missing here.</summary>
     private static Fault? TryBody(AlertReceiver receiver)
     {
         try
@@ -103,8 +105,8 @@ internal static class AlertingTrial
             NotificationFaults.BodyInvalid.Create(receiver.Name).With("error", error) with { Level = FaultLevel.Note };
     }
 
-    /// <summary>Recognises Loki's layout by sibling folders with rules, or by a folder inside one named rules.
-    /// </summary>
+    /// <summary>Warns about rule folders that look like the per-tenant folders of Loki's ruler. The layout is
+    /// recognised by sibling folders with rules, or by a parent folder named <c>rules</c>.</summary>
     private static IEnumerable<Diagnostic> FindTenantFolders(AlertSettings settings)
     {
         var byRoot = settings.Rules.Where(rule => rule.File.Length > 0 && rule.Expression.Counters.Count > 0)

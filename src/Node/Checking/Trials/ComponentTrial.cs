@@ -7,21 +7,22 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking.Trials;
 
-/// <summary>Makes the components of a configuration as a node does before it starts, and runs none of them: files that
-/// they need are missing here as they would be there.</summary>
+/// <summary>Creates the components of a configuration as a starting node would, without running them. This finds errors
+/// such as missing files.</summary>
 internal static class ComponentTrial
 {
     private const string Code = "refused";
     private const string UnsetVariable = "unset-variable";
 
-    /// <summary>What they need need not be within reach where a configuration is checked.</summary>
+    /// <summary>Components that need the network. They are skipped, because their servers may be unreachable from where
+    /// a configuration is checked.</summary>
     private static readonly string[] OfNetwork =
     [
         "remote.http", "remote.kubernetes.configmap", "remote.kubernetes.secret", "import.http", "discovery.http",
         "discovery.dns",
     ];
 
-    /// <returns>The same, with what a node would refuse.</returns>
+    /// <returns>The configuration, with the errors for which a node would reject it.</returns>
     public static Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel) =>
         RunAsync(read, scratch: null, cancel);
 
@@ -30,7 +31,7 @@ internal static class ComponentTrial
         ReadConfiguration read, ScratchFolder? scratch, CancellationToken cancel)
     {
         read = AlertingTrial.Run(await TenantsFileTrial.RunAsync(read, cancel));
-        // What an unset variable goes into is empty here, and need not be where it runs.
+        // Arguments that use an unset variable are empty here, but may have a value where the configuration runs.
         if (read.Plans is null || read.Findings.Any(finding => finding.Code == UnsetVariable)) return read;
         var errors = await FindErrorsAsync(read.Plan, scratch, cancel);
         if (TlsProblem(read.Plans) is { } problem) errors = [.. errors, problem];
@@ -57,7 +58,8 @@ internal static class ComponentTrial
     private static async Task<IReadOnlyList<LoadError>> TryOutAsync(
         NodeBuilder builder, BuiltNode node, PlanGraph plan, CancellationToken cancel)
     {
-        await node.Delivery.StartAsync(cancel); // on an empty spool; what does not run would be waited for at the end
+        // The spool is empty. Delivery must be started, or the shutdown would wait for it.
+        await node.Delivery.StartAsync(cancel);
         HashSet<string?> skipped = [];
         await using var graph = new Graph(Make, builder.Labels, builder.Events, TimeProvider.System);
         var errors = await graph.FindErrorsAsync(plan, cancel);
@@ -71,7 +73,8 @@ internal static class ComponentTrial
         }
     }
 
-    /// <summary>The admin endpoint's certificate is read when it begins to listen.</summary>
+    /// <summary>Tries to load the admin endpoint's certificate, which a node reads only when it starts to
+    /// listen.</summary>
     private static LoadError? TlsProblem(IReadOnlyList<ComponentPlan> plans)
     {
         var http = plans.FirstOrDefault(plan => plan.Name == "http")?.Evaluate(_ => null).Options as HttpBlockOptions;

@@ -8,8 +8,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Checking.Trials;
 
-/// <summary><c>weir run --dry-run</c>: prints what would be pushed. It ends at a signal, or when nobody reads its
-/// output.</summary>
+/// <summary><c>weir run --dry-run</c>: prints the data that would be pushed. It ends on a signal, or when its output is
+/// closed.</summary>
 internal sealed class DryRun(NodeSettings settings, ProcessLog log, TextWriter output)
 {
     private const string Part = "dry run";

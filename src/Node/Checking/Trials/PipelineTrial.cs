@@ -19,8 +19,9 @@ internal sealed class PipelineTrial(TextWriter output, TextWriter errors)
 
     public int Failed { get; private set; }
 
-    /// <summary>The files of tests that a path means: itself, or those in a folder.</summary>
-    /// <exception cref="IOException">There is none.</exception>
+    /// <summary>Returns the path itself if it is a file, or the <c>*.test.yaml</c> files in it if it is a
+    /// folder.</summary>
+    /// <exception cref="IOException">The folder has no test file.</exception>
     public static IReadOnlyList<string> FilesOf(string path)
     {
         if (!Directory.Exists(path)) return [path];
@@ -29,7 +30,7 @@ internal sealed class PipelineTrial(TextWriter output, TextWriter errors)
     }
 
     /// <returns>False when the file or its configuration has a mistake, or a test failed.</returns>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <exception cref="IOException">The test file cannot be read.</exception>
     public async Task<bool> TryAsync(string path, CancellationToken cancel)
     {
         var diagnostics = new DiagnosticBag();
@@ -50,7 +51,7 @@ internal sealed class PipelineTrial(TextWriter output, TextWriter errors)
 
         var before = Failed;
         var log = new ProcessLog(errors, TimeProvider.System) { Level = LogSeverity.Error };
-        // Components are made as a node makes them; they want a delivery path, which gets nothing.
+        // Components are created as on a node. They need a delivery path, although nothing is sent to it.
         return await NodeBuilder.Bare(log).TryOutAsync("test", async node =>
         {
             var bench = new PipelineBench(read.Plans, node.Factory.Make, log);

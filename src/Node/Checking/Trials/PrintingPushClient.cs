@@ -12,14 +12,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Checking.Trials;
 
-/// <summary>Prints what would be pushed, an entry a line, and says that it was taken.</summary>
-/// <remarks>
-/// Columns, parted by tabs: time, destination, tenant, labels, structured metadata, line; <c>-</c> for none. Line ends
-/// within a line are written <c>\n</c>, and other control characters as in <c>\x1b</c>.
-/// </remarks>
-/// <param name="component">Whose endpoint it is; the second column has both.</param>
+/// <summary>Prints each entry of a push on its own line instead of sending it, and reports the push as
+/// accepted.</summary>
+/// <remarks>The tab-separated columns are time, destination, tenant, labels, structured metadata and line. An empty
+/// column is <c>-</c>. Newlines within a line are written as <c>\n</c>, and other control characters as in
+/// <c>\x1b</c>.</remarks>
+/// <param name="component">The id of the destination. The second column shows it with the endpoint.</param>
 /// <param name="output">Shared by all clients of a run.</param>
-/// <param name="closed">Called when nobody reads the output any more.</param>
+/// <param name="closed">Called when the output has been closed by its reader.</param>
 internal sealed class PrintingPushClient(
     string component, string endpoint, TextWriter output, Action closed) : IPushClient
 {
@@ -48,7 +48,7 @@ internal sealed class PrintingPushClient(
                 output.Flush();
             }
         }
-        catch (IOException) // as behind "| head"
+        catch (IOException) // a closed pipe, as with "| head"
         {
             closed();
         }
@@ -58,10 +58,10 @@ internal sealed class PrintingPushClient(
 
     public void Dispose()
     {
-        // The output is its owner's.
+        // The caller owns the output.
     }
 
-    /// <summary>The request in a body that this node has built.</summary>
+    /// <summary>Decompresses a Snappy request body that this node has built.</summary>
     internal static ReadOnlySpan<byte> Decompress(IReadOnlyList<ReadOnlyMemory<byte>> body)
     {
         var block = new ArrayBufferWriter<byte>();
@@ -91,7 +91,7 @@ internal sealed class PrintingPushClient(
         }
     }
 
-    /// <summary>The last column is the value.</summary>
+    /// <summary>Appends one line for each sample, with the value in the last column.</summary>
     private void AppendSamples(StringBuilder text, ReadOnlySpan<byte> request, string tenant)
     {
         var reader = new WriteRequestReader(request);
@@ -112,7 +112,8 @@ internal sealed class PrintingPushClient(
         }
     }
 
-    /// <summary>The last column is a record in JSON, which has its time.</summary>
+    /// <summary>Appends one line for each OTLP record. The last column is the record as JSON, including its
+    /// time.</summary>
     private void AppendRecords(StringBuilder text, OtlpSignal signal, ReadOnlySpan<byte> request, string tenant)
     {
         var reader = new ExportRecordReader(request);
@@ -134,6 +135,6 @@ internal sealed class PrintingPushClient(
 
     private static string OneLine(string text) => TerminalText.Line(text.ReplaceLineEndings("\\n"));
 
-    // The node itself has built it.
+    // This node built the request, so a decoding failure is a bug.
     private static InvalidDataException Unreadable(string fault) => new($"cannot decode a push request: {fault}");
 }

@@ -6,12 +6,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Checking.Trials;
 
-/// <summary>Keeps the lines that would be pushed, and says that they were taken.</summary>
-/// <param name="endpoint">Null: it is none for lines, and nothing is kept.</param>
-/// <param name="isOpen">Whether lines are kept now.</param>
+/// <summary>Records the lines of each push instead of sending them, and reports the push as accepted.</summary>
+/// <param name="endpoint">Null if the endpoint is not for log lines. Nothing is recorded then.</param>
+/// <param name="isOpen">Returns whether lines should be recorded now.</param>
 internal sealed class RecordingPushClient(EndpointOptions? endpoint, Func<bool> isOpen) : IPushClient
 {
-    /// <summary>Further lines are not kept: these are about 50 MB.</summary>
+    /// <summary>The most lines that are recorded, which is about 50 MB.</summary>
     private const int LinesMax = 200_000;
 
     private const int TakenStatus = 204;
@@ -22,7 +22,7 @@ internal sealed class RecordingPushClient(EndpointOptions? endpoint, Func<bool> 
 
     public EndpointOptions? Endpoint => endpoint;
 
-    /// <summary>By tenant, then by the labels of a stream.</summary>
+    /// <summary>The recorded lines, by tenant and then by stream labels.</summary>
     public IReadOnlyDictionary<string, IReadOnlyDictionary<string, IReadOnlyList<ShadowEntry>>> Taken
     {
         get
@@ -48,7 +48,7 @@ internal sealed class RecordingPushClient(EndpointOptions? endpoint, Func<bool> 
 
     public void Dispose()
     {
-        // What it keeps is asked for later.
+        // The recorded lines are still read after disposal.
     }
 
     private void Keep(ReadOnlySpan<byte> request, string tenant)

@@ -1,7 +1,7 @@
 namespace Weir.Node.Checking.Trials;
 
-/// <summary>A folder in a running node's storage, for its trials when the system's temporary folder is read-only,
-/// missing or full.</summary>
+/// <summary>A folder in a running node's storage for the temporary files of configuration checks. It is used when the
+/// system's temporary folder is read-only, missing or full.</summary>
 internal sealed class ScratchFolder(string spoolPath)
 {
     private readonly string _path = Path.Combine(spoolPath, "scratch");
@@ -10,7 +10,8 @@ internal sealed class ScratchFolder(string spoolPath)
     /// <exception cref="IOException">The storage is full or unusable.</exception>
     public DirectoryInfo CreateChild() => Directory.CreateDirectory(Path.Combine(_path, Path.GetRandomFileName()));
 
-    /// <summary>Deletes what a killed process left. Call it after the spool is locked, before any trial.</summary>
+    /// <summary>Deletes the files that a killed process left. Call it after the spool is locked, before any check
+    /// runs.</summary>
     public void Clear()
     {
         try

@@ -12,15 +12,13 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Checking.Trials;
 
-/// <summary>Runs a configuration without sending anything: others get what would be pushed.</summary>
-/// <remarks>
-/// Everything up to the endpoint is the node's own, spool included, in a folder that goes with it: sources start as
-/// those of a new node do, and no position is kept.
-/// </remarks>
+/// <summary>Runs a configuration without sending anything. The pushes go to clients that the caller supplies.</summary>
+/// <remarks>Everything before the endpoint runs as on a node. The spool is in a temporary folder that is deleted
+/// afterwards, so sources start as on a new node, and no position is kept.</remarks>
 /// <param name="part">The name of the run in the log.</param>
 internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string part)
 {
-    /// <param name="open">Makes what takes the pushes to an endpoint of a component.</param>
+    /// <param name="open">Creates the client that receives the pushes for an endpoint of a component.</param>
     /// <returns>The exit code: 0 after a stop, 1 when the configuration cannot run.</returns>
     public async Task<int> RunAsync(Func<string, IEndpointOptions, IPushClient> open, CancellationToken cancel)
     {

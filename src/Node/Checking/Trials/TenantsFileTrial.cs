@@ -9,7 +9,8 @@ namespace Weir.Node.Checking.Trials;
 /// warning.</summary>
 internal static class TenantsFileTrial
 {
-    /// <summary>Most findings for one file: a template that lacks its variables repeats one mistake.</summary>
+    /// <summary>The most findings for one file. A template that lacks its variables repeats the same mistake many
+    /// times.</summary>
     private const int FindingsMax = 20;
 
     public static async Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel)

@@ -30,7 +30,7 @@ internal sealed record XRayEntry(
     public TracedEntry ToEntry() => new(
         Line, long.Parse(Timestamp, CultureInfo.InvariantCulture), List(Labels), List(Metadata), []);
 
-    // A name may come twice in metadata: the last one counts, as in Loki.
+    // A name can occur twice in metadata. The last value wins, as in Loki.
     private static Dictionary<string, string> Map(IReadOnlyList<Label> labels)
     {
         var map = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -43,10 +43,11 @@ internal sealed record XRayEntry(
 }
 
 /// <param name="Component">Id of a <c>loki.process</c>.</param>
-/// <param name="Entry">Null: the next line that comes to the component.</param>
-/// <param name="Selector">Which line to wait for: a filter, which sees the labels with which it comes.</param>
-/// <param name="Stages">Blocks to try in the place of its own; null: its own.</param>
-/// <param name="OnDisk">Try those that the file on disk has, and the configuration in force may not.</param>
+/// <param name="Entry">The entry to trace. If null, the next line that reaches the component is used.</param>
+/// <param name="Selector">A filter that selects the line to wait for. It sees the labels from before the first
+/// stage.</param>
+/// <param name="Stages">Stage blocks to try instead of the component's own. Null uses its own stages.</param>
+/// <param name="OnDisk">Whether to try the stages in the file on disk, which may differ from the running ones.</param>
 internal sealed record XRayRequest(
     string Component, XRayEntry? Entry = null, string Selector = "{}", string? Stages = null, bool OnDisk = false);
 
@@ -56,11 +57,11 @@ internal sealed record XRayStep(string Stage, double Nanoseconds, string Reason,
         new(step.Stage, step.Nanoseconds, step.Reason, [.. step.Entries.Select(XRayEntry.Of)]);
 }
 
-/// <param name="Entry">As it came.</param>
-/// <param name="Stages">The blocks as they stand in the configuration; null where they come from a module.</param>
+/// <param name="Entry">The entry before the first stage.</param>
+/// <param name="Stages">The text of the stage blocks in the configuration. Null if they come from a module.</param>
 internal sealed record XRayAnswer(XRayEntry Entry, string? Stages, IReadOnlyList<XRayStep> Steps)
 {
-    /// <summary>The line leaves as a part of a stack trace, and no stage joins lines.</summary>
+    /// <summary>Whether the resulting line is part of a stack trace although no stage joins lines.</summary>
     public bool IsUnjoinedTrace
     {
         get
@@ -74,14 +75,14 @@ internal sealed record XRayAnswer(XRayEntry Entry, string? Stages, IReadOnlyList
     }
 }
 
-/// <summary><c>POST /api/v1/xray</c>: what a line is after each stage of a <c>loki.process</c> of this node. The line
-/// goes nowhere.</summary>
+/// <summary><c>POST /api/v1/xray</c>: shows a line after each stage of a <c>loki.process</c> on this node. The traced
+/// line is not delivered.</summary>
 /// <param name="onDisk">Reads the configuration's files.</param>
 internal sealed class XRayRoutes(
     Func<IReadOnlyList<ComponentState>> components, ConfigurationState configuration, ConfigurationReader reader,
     Func<ReadConfiguration> onDisk) : IAdminRoutes
 {
-    /// <summary>Browsers and proxies wait longer.</summary>
+    /// <summary>How long a request waits for a line. It is shorter than the timeouts of browsers and proxies.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/xray", async context =>
@@ -143,7 +144,7 @@ internal sealed class XRayRoutes(
         return await process.Incoming.NextAsync(LogFilter.ParseTail(selector ?? ""), late.Token);
     }
 
-    /// <exception cref="ComponentException">They have a mistake.</exception>
+    /// <exception cref="ComponentException">The stages are invalid.</exception>
     private IReadOnlyList<IStageOptions> ReadStages(string text, bool isTrusted)
     {
         var source = new SourceFile("stages", $"loki.process \"tried\" {{\n{text}\nforward_to = []\n}}");
@@ -164,7 +165,8 @@ internal sealed class XRayRoutes(
             ? options.Stages : throw new ComponentException(string.Join("\n\n", result.Errors));
     }
 
-    /// <summary>No stage takes a credential, but a comment may hold one.</summary>
+    /// <summary>Returns the text of a component's stages without comments. No stage has a credential argument, but a
+    /// comment may contain one.</summary>
     private static string? TextOf(string component, ReadConfiguration? read)
     {
         var block = read?.Sources
@@ -181,7 +183,7 @@ internal sealed class XRayRoutes(
         return new SourceFile(source.Name, new string(text));
     }
 
-    /// <summary>A stage's text, as far to the left as it goes.</summary>
+    /// <summary>Returns a stage's text with its indentation removed.</summary>
     private static string TextOf(BlockSyntax stage)
     {
         var source = stage.Place.Source;
