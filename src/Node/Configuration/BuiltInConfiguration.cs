@@ -3,26 +3,28 @@ using Weir.Node.Platform;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>What <c>weir run</c> does without a file: this host's containers and log files and the node's own log, to
-/// Loki or to the embedded store.</summary>
+/// <summary>The configuration that <c>weir run</c> uses without a file. It sends this host's container logs, its log
+/// files and the node's own log to Loki or to the embedded store.</summary>
 internal static class BuiltInConfiguration
 {
     public const string Name = "built-in configuration";
 
     private const string DockerSocket = "/var/run/docker.sock";
 
-    /// <param name="environment">Reads <c>WEIR_LOKI_URL</c>, <c>DOCKER_HOST</c>; null where unset.</param>
+    /// <param name="environment">Reads variables such as <c>WEIR_LOKI_URL</c> and <c>DOCKER_HOST</c>. Returns null for
+    /// an unset one.</param>
     /// <param name="store">Push URL of the node's own store; null on a host, whose writers have the endpoints.</param>
-    /// <param name="token">What the store asks for; null: nothing.</param>
-    /// <param name="systemLog">From <see cref="SystemLogChoice"/>; null: none is collected.</param>
+    /// <param name="token">The bearer token that the store requires, or null if it requires none.</param>
+    /// <param name="systemLog">The path from <see cref="SystemLogChoice"/>, or null to collect no system log.</param>
     /// <param name="ownContainer">The id of the container whose log has the node's own log; "" for none.</param>
     public static string Compose(
         Func<string, string?> environment, Func<string, bool> exists, string? store, string? token,
         string? systemLog = null, string ownContainer = "") =>
         Write(environment, exists, store, token is null ? null : $"\"{token}\"", systemLog, ownContainer);
 
-    /// <summary>The same as a file that works after a restart, for <c>weir config export</c>. The token for the node's
-    /// own store changes at each start. Over loopback, the node adds it by itself.</summary>
+    /// <summary>Composes the configuration as a file that still works after a restart, for <c>weir config export</c>.
+    /// The store's token is left out because it changes at each start. Over loopback, the node adds the token
+    /// itself.</summary>
     public static string ComposeExport(
         Func<string, string?> environment, Func<string, bool> exists, Uri? store, bool needsToken,
         string? systemLog = null, string ownContainer = "")

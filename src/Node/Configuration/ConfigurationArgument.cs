@@ -5,13 +5,13 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>The path and the format that several commands take.</summary>
+/// <summary>The command-line arguments for a configuration's path and format, which several commands share.</summary>
 internal static class ConfigurationArgument
 {
     public static Argument<string> Required(string description) => new("PATH") { Description = description };
 
-    /// <summary>The path of a command that checks or runs a configuration; Promtail's way to give it counts
-    /// too.</summary>
+    /// <summary>The PATH argument of a command that checks or runs a configuration. Promtail's <c>--config.file</c> is
+    /// accepted too.</summary>
     public sealed class PathArgument
     {
         private readonly Argument<string?> _path;
@@ -42,7 +42,7 @@ internal static class ConfigurationArgument
         public string? Value(ParseResult parsed) => parsed.GetValue(_path) ?? parsed.GetValue(_file);
     }
 
-    /// <summary>How settled components have to be.</summary>
+    /// <summary><c>--stability.level</c>: the minimum stability that components must have.</summary>
     public sealed class StabilityOption
     {
         private static readonly Dictionary<string, Stability> Levels = new(StringComparer.Ordinal)
@@ -65,7 +65,8 @@ internal static class ConfigurationArgument
         public Stability Value(ParseResult parsed) => Levels[parsed.GetValue(_level)!];
     }
 
-    /// <summary>The options that say in what language the configuration is written.</summary>
+    /// <summary>The options that select the configuration's format and control how it is converted and
+    /// loaded.</summary>
     public sealed class FormatOptions
     {
         private readonly Option<string?> _format = new("--config.format")

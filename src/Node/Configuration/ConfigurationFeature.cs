@@ -5,7 +5,8 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>Settings of the node, modules, and texts that a configuration refers to.</summary>
+/// <summary>Registers <c>weir fmt</c>, the node's settings blocks, module imports, <c>local.file</c> and
+/// <c>remote.http</c>.</summary>
 internal sealed class ConfigurationFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [FormatCommand.Create()];

@@ -2,15 +2,16 @@ using Weir.Routing.Configuration.Promtail;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>The language of a configuration file.</summary>
-/// <param name="IsPromtail">Promtail's YAML, converted when it is read, or the configuration language itself; null: the
-/// file tells.</param>
-/// <param name="ExpandEnvironment">Of Promtail's file: variables in the place of <c>${NAME}</c>.</param>
-/// <param name="BypassErrors">Of Promtail's file: run without what has no equivalent.</param>
-/// <param name="SkipsUnsupported">Run without components that Alloy has and Weir has not.</param>
+/// <summary>The format of a configuration file, and the options for reading it.</summary>
+/// <param name="IsPromtail">True for Promtail's YAML, which is converted when it is read, and false for Alloy syntax.
+/// Null detects the format from the file.</param>
+/// <param name="ExpandEnvironment">Whether <c>${NAME}</c> in a Promtail file is replaced with the environment
+/// variable.</param>
+/// <param name="BypassErrors">Whether a Promtail file runs without the parts that cannot be converted.</param>
+/// <param name="SkipsUnsupported">Whether to run without the Alloy components that Weir does not support.</param>
 internal sealed record ConfigurationFormat(
     bool? IsPromtail = null, bool ExpandEnvironment = false, bool BypassErrors = false, bool SkipsUnsupported = false)
 {
-    /// <summary>Of Promtail's file: what the command line says besides it.</summary>
+    /// <summary>The Promtail flags on the command line, which supplement a Promtail file.</summary>
     public PromtailFlags Flags { get; init; } = PromtailFlags.None;
 }

@@ -39,27 +39,31 @@ internal sealed record ReadConfiguration(
         return 1;
     }
 
-    /// <summary>Blocks that are left out.</summary>
+    /// <summary>The blocks that were skipped, for example because Weir does not support them.</summary>
     public IReadOnlyList<DisabledBlock> Disabled { get; init; } = [];
 
-    /// <summary>Warnings of what the operator should not learn from missing lines.</summary>
+    /// <summary>The warnings that matter while the node runs, such as mistakes that would otherwise show only as
+    /// missing lines.</summary>
     public IEnumerable<Diagnostic> Doubts => Findings.Where(finding =>
         finding.Severity == DiagnosticSeverity.Warning && ConfigurationDoctor.MattersWhileRunning(finding.Code));
 
-    /// <summary>What was read.</summary>
+    /// <summary>The files as they were read.</summary>
     public IReadOnlyList<SourceFile> Files { get; init; } = [];
 
-    /// <summary>The same in Alloy's language. It differs from the file when that is one of Promtail.</summary>
+    /// <summary>The files in Alloy syntax. They differ from <see cref="Files"/> only for a Promtail
+    /// configuration.</summary>
     public IReadOnlyList<SourceFile> Sources { get; init; } = [];
 
-    /// <summary>Null if the text could not be read.</summary>
+    /// <summary>The environment variables that the configuration has read. Null if its text could not be
+    /// read.</summary>
     public VariableReads? Variables { get; init; }
 
-    /// <summary>The built-in configuration as a file to keep; null for any other configuration.</summary>
+    /// <summary>The built-in configuration as a file for <c>weir config export</c>. Null for any other
+    /// configuration.</summary>
     public SourceFile? Export { get; init; }
 
-    /// <summary>The address at which a Promtail file lets its server listen, as <c>host:port</c> or <c>:port</c>; ""
-    /// when its server is off, null when it says nothing.</summary>
+    /// <summary>The listen address of a Promtail file's server, as <c>host:port</c> or <c>:port</c>. It is "" if the
+    /// server is disabled, and null if the file does not specify one.</summary>
     public string? ListenAddress { get; init; }
 
     /// <summary>A <c>server</c> block in Alloy's syntax asks for 0.0.0.0:12345.</summary>
@@ -68,18 +72,19 @@ internal sealed record ReadConfiguration(
     /// <summary>The <c>server.http_path_prefix</c> of a Promtail file; "" if there is none.</summary>
     internal string PathPrefix { get; init; } = "";
 
-    /// <summary>The TLS of the admin listener, also where the rest of the block <c>http</c> has to wait for a
-    /// component, as for a password from <c>local.file</c>. Null: there is none, or it has to wait too.</summary>
+    /// <summary>The TLS options of the admin listener. They are available even if the rest of the <c>http</c> block
+    /// depends on a component, such as a password from <c>local.file</c>. Null if there are none, or if they depend on
+    /// a component too.</summary>
     public HttpTlsOptions? AdminTls { get; init; }
 
     /// <summary>The positions file of a Promtail file; null for other files.</summary>
     public string? PositionsFile { get; init; }
 
-    /// <summary>A Promtail file is read with <c>-stdin</c>.</summary>
+    /// <summary>Whether this is a Promtail configuration that reads standard input (<c>-stdin</c>).</summary>
     public bool ReadsInput =>
         PositionsFile is not null && Plans?.Any(plan => plan.Name == "loki.source.stdin") == true;
 
-    /// <summary>A Promtail file without comments and secrets; "" for others.</summary>
+    /// <summary>The text of a Promtail file without comments and secrets, or "" for other formats.</summary>
     public string Masked { get; init; } = "";
 
     /// <summary>SHA-256 of the text, in hexadecimal digits.</summary>
@@ -129,9 +134,9 @@ internal sealed class ConfigurationReader
     private readonly IHostInspection? _host;
     private readonly bool _isRunning;
 
-    /// <param name="host">Used to look for mistakes that do not prevent loading; null: no such check.</param>
-    /// <param name="isRunning">The configuration is about to run here. Only mistakes that matter then are
-    /// reported.</param>
+    /// <param name="host">Used to find mistakes that do not prevent loading. Null skips those checks.</param>
+    /// <param name="isRunning">Whether the configuration is about to run here. If so, only mistakes that matter at run
+    /// time are reported.</param>
     public ConfigurationReader(
         Stability least, ConfigurationFormat format, IHostInspection? host = null, bool isRunning = false)
     {
@@ -148,7 +153,7 @@ internal sealed class ConfigurationReader
     /// <summary>Decides <c>constants.hostname</c> in the files that are read from now on.</summary>
     public HostNameForm HostNameForm { get; set; }
 
-    /// <summary>The role of the node whose configuration is checked; null: inferred from the file.</summary>
+    /// <summary>The role of the node whose configuration is checked. If null, it is inferred from the file.</summary>
     public FleetRole? Role { get; init; } = FleetRole.None;
 
     /// <summary>The configuration is for another machine, which may have module files that are missing here.</summary>
@@ -157,7 +162,7 @@ internal sealed class ConfigurationReader
     /// <summary>The role for which the last file was checked.</summary>
     public FleetRole CheckedRole { get; private set; }
 
-    /// <summary>Whether the last file was one of Promtail.</summary>
+    /// <summary>Whether the last file that was read was a Promtail configuration.</summary>
     public bool IsPromtail { get; private set; }
 
     /// <summary>Reads a file, or all <c>*.alloy</c> files of a folder as one configuration.</summary>
@@ -209,7 +214,8 @@ internal sealed class ConfigurationReader
         };
     }
 
-    /// <summary>Checks what nodes are to get by <c>remotecfg</c>. Files that it names are those of the nodes.</summary>
+    /// <summary>Checks a configuration that nodes will fetch with <c>remotecfg</c>. The files that it names are on
+    /// those nodes, so they are not read.</summary>
     public ReadConfiguration ReadServed(SourceFile file)
     {
         var diagnostics = new DiagnosticBag();

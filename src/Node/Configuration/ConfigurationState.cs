@@ -5,15 +5,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>What the API shows of the configuration.</summary>
-/// <param name="File">As it was named.</param>
-/// <param name="InForceSince">When the one that runs was taken over.</param>
-/// <param name="Errors">Why the newest one was not; empty when it was.</param>
-/// <param name="Doubts">What loads and likely does not do what is meant.</param>
+/// <summary>The state of the configuration, as the API shows it.</summary>
+/// <param name="File">The path of the configuration, as the user gave it.</param>
+/// <param name="InForceSince">When the running configuration was loaded.</param>
+/// <param name="Errors">Why the newest configuration was rejected. Empty if it was loaded.</param>
+/// <param name="Doubts">Warnings about parts that load, but probably do not do what was intended.</param>
 internal sealed record ConfigurationStatus(
     string File, DateTimeOffset InForceSince, IReadOnlyList<string> Errors, IReadOnlyList<string> Doubts);
 
-/// <summary>How the newest configuration is: shown beside the components while somebody should look at it.</summary>
+/// <summary>Tracks the running configuration and the result of the latest load. While there is an error or a warning,
+/// it is listed beside the components.</summary>
 internal sealed class ConfigurationState(string file, MetricRegistry metrics, TimeProvider time)
 {
     private const string Id = "configuration";
@@ -30,7 +31,8 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     private readonly Metric _failures =
         metrics.Counter("weir_config_load_failures_total", "Configurations that failed to load.").With();
 
-    // Without a cluster's name: its agents and writers differ on purpose, which an alert of Alloy's would call drift.
+    // There is no label for the cluster's name. Agents and writers differ on purpose, which Alloy's alert would report
+    // as drift.
     private readonly MetricFamily _digest = metrics.Gauge(
         "alloy_config_hash", "Always 1; the label has the hash of the running configuration.", "sha256");
 
@@ -43,13 +45,13 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     /// <summary>A warning that no reload can resolve; null if there is none.</summary>
     public Fault? StartWarning { get; init; }
 
-    /// <summary>The file of Promtail that is in force, without secrets; "" for others.</summary>
+    /// <summary>The running Promtail file without secrets, or "" for other formats.</summary>
     public string Masked { get; private set; } = "";
 
-    /// <summary>Empty while all is well.</summary>
+    /// <summary>The entry to list beside the components. Empty if the configuration has no fault.</summary>
     public IReadOnlyList<ComponentState> Shown => _shown is { } shown ? [shown] : [];
 
-    /// <summary>Null until there is one.</summary>
+    /// <summary>The running configuration. Null until the first one is loaded.</summary>
     public ReadConfiguration? InForce => _inForce;
 
     public DateTimeOffset InForceSince => _since;
@@ -77,7 +79,7 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         _shown = faults.Count == 0 ? null : StateOf(faults, []);
     }
 
-    /// <param name="errors">Rendered; at least one.</param>
+    /// <param name="errors">The rendered error messages. There must be at least one.</param>
     public void Refused(IReadOnlyList<string> errors)
     {
         _failures.Increment();
@@ -91,7 +93,8 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         Id, Id, Health.Create(faults, "loaded", time.GetUtcNow()), [], null, null,
         new ConfigurationStatus(file, _since, errors, _doubts));
 
-    /// <summary>The first line of the first; the rest shows the place in the file.</summary>
+    /// <summary>Creates a fault from the first line of the first message, and counts the other messages. The further
+    /// lines of a message only quote the file.</summary>
     private Fault Summarize(FaultKind kind, IReadOnlyList<string> texts) =>
         kind.Create(file).With("error", texts[0].Split('\n')[0]) with { More = texts.Count - 1 };
 }

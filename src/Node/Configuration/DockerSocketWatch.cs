@@ -17,7 +17,8 @@ internal sealed class DockerSocketWatch(Func<string, string?> environment, Func<
         return _hasExisted;
     }
 
-    /// <summary>Ends when the configuration has Docker. Call it after the first load.</summary>
+    /// <summary>Waits for Docker's socket, reloads once and returns. Call it after the first load. It returns at once
+    /// if that load found Docker.</summary>
     public async Task RunAsync(Func<CancellationToken, Task> reload, CancellationToken cancel)
     {
         if (BuiltInConfiguration.FindDocker(environment, _ => _hasExisted) is not null) return;

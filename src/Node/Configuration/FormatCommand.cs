@@ -8,13 +8,13 @@ using Weir.Routing.Configuration.Promtail;
 
 namespace Weir.Node.Configuration;
 
-/// <summary><c>weir fmt FILE…|-</c>: files as they should look; <c>-w</c> writes them back, <c>-t</c> names those
-/// that look otherwise. Exit code 1 when one does, or is no configuration.</summary>
+/// <summary><c>weir fmt FILE…|-</c>: prints formatted files. <c>-w</c> writes them back, and <c>-t</c> lists the
+/// unformatted ones. The exit code is 1 if <c>-t</c> finds one, or a file cannot be parsed.</summary>
 internal static class FormatCommand
 {
     private const string StandardStream = "-";
 
-    /// <param name="input">What <c>-</c> reads; null: the bytes of standard input.</param>
+    /// <param name="input">The text to read for <c>-</c>. Null reads standard input.</param>
     public static Command Create(TextReader? input = null)
     {
         var paths = new Argument<string[]>("FILE")
@@ -41,7 +41,7 @@ internal static class FormatCommand
 
     private sealed record Run(TextReader? Input, bool Writes, bool IsTest, InvocationConfiguration Console)
     {
-        /// <returns>False when the file cannot be formatted, or is to be and is not.</returns>
+        /// <returns>False if the file cannot be formatted, or if <c>--test</c> finds it unformatted.</returns>
         public async Task<bool> TryAsync(string path, CancellationToken cancel)
         {
             try

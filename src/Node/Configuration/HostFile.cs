@@ -1,14 +1,14 @@
 namespace Weir.Node.Configuration;
 
-/// <summary>Finds the configuration of a host in a folder that holds those of many.</summary>
+/// <summary>Finds a host's configuration file in a folder that has the files of many hosts.</summary>
 internal static class HostFile
 {
     private const string Extension = ".alloy";
     private const string Otherwise = "default" + Extension;
 
-    /// <param name="folder">The folder.</param>
-    /// <param name="host">Name of this host; with a domain, the name without it counts too.</param>
-    /// <returns><c>HOST.alloy</c> if it is there, else <c>default.alloy</c>, there or not.</returns>
+    /// <param name="host">The name of this host. If it has a domain, the short name is tried too.</param>
+    /// <returns>The path of <c>HOST.alloy</c> if that exists, and otherwise that of <c>default.alloy</c>, which may be
+    /// missing.</returns>
     public static string In(string folder, string host)
     {
         foreach (var name in new[] { host, host.Split('.')[0] })

@@ -10,7 +10,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>Looks at this host for the config doctor.</summary>
+/// <summary>Inspects this machine's files, sockets and variables for the configuration checks.</summary>
 internal sealed class HostInspection : IHostInspection
 {
     public string? SocketProblem(string path) => FindSocketFault(path)?.Cause;

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Promtail;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>Flags of Promtail that say what its file may leave out, such as <c>--client.url</c>.</summary>
+/// <summary>The Promtail flags that supply settings which its file may omit, such as <c>--client.url</c>.</summary>
 internal sealed class PromtailFlagOptions
 {
     private const string Description = "Same as the Promtail flag. Applies only to a Promtail configuration.";

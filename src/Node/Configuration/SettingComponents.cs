@@ -5,7 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>The <c>logging</c> block, as a part of the graph: it may refer to components.</summary>
+/// <summary>Applies the <c>logging</c> block. It is a component of the graph because it may refer to other
+/// components.</summary>
 internal sealed class LoggingSetting(IComponentHost host, ProcessLog log, OwnLogSource own)
     : Component<LoggingBlockOptions>(host)
 {
@@ -26,7 +27,7 @@ internal sealed class LoggingSetting(IComponentHost host, ProcessLog log, OwnLog
     }
 }
 
-/// <summary>The <c>http</c> block.</summary>
+/// <summary>Applies the <c>http</c> block to the admin endpoint.</summary>
 internal sealed class HttpSetting(IComponentHost host, AdminAccess access) : Component<HttpBlockOptions>(host)
 {
     public override ValueTask DisposeAsync()

@@ -59,7 +59,7 @@ public sealed record JaegerRemoteOptions
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 }
 
-/// <summary>A block of the node that is without effect, and says so.</summary>
+/// <summary>Accepts a settings block that has no effect in Weir, and logs that.</summary>
 internal sealed class UnusedSetting<TOptions>(IComponentHost host) : Component<TOptions>(host)
     where TOptions : class
 {

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 
 namespace Weir.Node.Configuration;
 
-/// <summary>Gives one configuration its environment, and records which variables it has read. Its text cannot show
-/// that, because of comments, computed names and remote modules. Any thread.</summary>
+/// <summary>Reads environment variables for one configuration, and records which ones were read. The text alone cannot
+/// show that, because of comments, computed names and remote modules. Thread-safe.</summary>
 internal sealed class VariableReads(Func<string, string?> environment)
 {
     // Only variables that are set, which limits the size.

@@ -59,7 +59,7 @@ public sealed class LocalFile : PolledComponent<LocalFileOptions>
     protected override async ValueTask LookAsync(LocalFileOptions options, CancellationToken cancel)
     {
         var (file, path) = (options.File, options.File.Filename);
-        // Before it is read: what changes meanwhile is noticed.
+        // Watch before reading, so that a change during the read is noticed.
         if (file.Detector == ChangeDetector.Poll) _watch.Follow([], []);
         else _watch.FollowFile(path);
         var content = await FileContent.ReadAsync(path, cancel);

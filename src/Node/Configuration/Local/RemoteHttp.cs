@@ -17,7 +17,7 @@ public sealed record RemoteHttpOptions
     public bool IsSecret { get; init; }
 }
 
-/// <summary><c>remote.http</c>: what a server answers, kept current.</summary>
+/// <summary>Runs <c>remote.http</c>: polls a server and exports its response.</summary>
 public sealed class RemoteHttp(IComponentHost host) : RemoteComponent<RemoteHttpOptions>(host)
 {
     /// <inheritdoc/>

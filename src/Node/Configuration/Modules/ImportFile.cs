@@ -16,7 +16,8 @@ public sealed record ImportFileOptions
     public PolledFileOptions File { get; init; } = new();
 }
 
-/// <summary>Reads a module, and again when it changes. What the module means is the configuration's business.</summary>
+/// <summary>Reads the files of a module, and exports them again when they change. The configuration loader interprets
+/// them.</summary>
 public sealed class ImportFile : PolledComponent<ImportFileOptions>
 {
     private readonly PathWatch _watch;
@@ -41,7 +42,7 @@ public sealed class ImportFile : PolledComponent<ImportFileOptions>
     /// <inheritdoc/>
     protected override ValueTask LookAsync(ImportFileOptions options, CancellationToken cancel)
     {
-        Watch(options.File); // before it is read: what changes meanwhile is noticed
+        Watch(options.File); // before reading, so that a change during the read is noticed
         try
         {
             var module = Volatile.Read(ref _module).Take(ModuleFiles.Read(options.File.Filename), Host);

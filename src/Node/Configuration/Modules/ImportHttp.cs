@@ -16,7 +16,7 @@ public sealed record ImportHttpOptions
     public RemoteOptions Request { get; init; } = new();
 }
 
-/// <summary>Asks for a module, and takes over what has changed.</summary>
+/// <summary>Polls an HTTP server for a module, and exports it when it has changed.</summary>
 public sealed class ImportHttp(IComponentHost host) : RemoteComponent<ImportHttpOptions>(host)
 {
     private ImportedModule _module = ImportedModule.None;

@@ -6,7 +6,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Configuration.Modules;
 
-/// <summary>What the admin endpoint shows of an imported module.</summary>
+/// <summary>The status of an imported module in the admin API.</summary>
 public sealed record ModuleStatus(IReadOnlyList<string> Files);
 
 /// <summary>The newest text of a module that could be parsed. Immutable.</summary>
@@ -16,8 +16,8 @@ internal sealed record ImportedModule(IReadOnlyList<SourceFile> Files)
 
     public ModuleStatus Status => new([.. Files.Select(file => file.Name)]);
 
-    /// <summary>Takes over a text and exports it, if it is another one.</summary>
-    /// <exception cref="ComponentException">It has syntax errors: the former stays.</exception>
+    /// <summary>Checks the syntax of the files, and exports them if they have changed.</summary>
+    /// <exception cref="ComponentException">A file has a syntax error. The previous module stays in use.</exception>
     public ImportedModule Take(IReadOnlyList<SourceFile> files, IComponentHost host)
     {
         foreach (var file in files)

@@ -3,14 +3,14 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Configuration.Modules;
 
-/// <summary>The files that together are one configuration or module.</summary>
+/// <summary>Reads the files that make up one configuration or module.</summary>
 internal static class ModuleFiles
 {
-    /// <summary>What is read of a folder; not of folders in it.</summary>
+    /// <summary>The files that are read from a folder. Subfolders are ignored.</summary>
     private const string FolderPattern = "*.alloy";
 
     /// <summary>Reads a file, or all <c>*.alloy</c> files of a folder in the order of their names.</summary>
-    /// <exception cref="IOException">Nothing is there, or it cannot be read.</exception>
+    /// <exception cref="IOException">The file is missing or unreadable, or the folder has no such file.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
     public static IReadOnlyList<SourceFile> Read(string path)
     {

@@ -5,13 +5,13 @@ using Weir.Routing.Configuration.Syntax;
 namespace Weir.Node.Configuration.Modules;
 
 /// <summary>A configuration as far as it can be known without running it.</summary>
-/// <param name="Loaded">Null when there is a mistake.</param>
-/// <param name="Understood">All blocks of known names, those with mistakes too.</param>
+/// <param name="Loaded">Null if the configuration has an error.</param>
+/// <param name="Understood">All blocks with known names, including those that have errors.</param>
 internal sealed record OfflineConfiguration(
     LoadedConfiguration? Loaded, IReadOnlyList<ConfiguredBlock> Understood, DiagnosticBag Diagnostics);
 
-/// <summary>Loads a configuration that does not run, with the modules that lie in files, and those that they
-/// import.</summary>
+/// <summary>Loads a configuration without running it, including the modules of <c>import.file</c> and their own
+/// imports.</summary>
 internal static class OfflineLoad
 {
     public static OfflineConfiguration Load(
@@ -26,7 +26,7 @@ internal static class OfflineLoad
                 && !known.ContainsKey(block.Id)).ToList() ?? [];
             foreach (var block in imports)
             {
-                // Without options its file is known only when it runs.
+                // If the options cannot be evaluated, the file's path is known only at run time.
                 var options = block.Evaluate(known.GetValueOrDefault, new DiagnosticBag()) as ImportFileOptions;
                 var readErrors = skipsUnreadable ? new DiagnosticBag() : diagnostics;
                 known[block.Id] = options is null ? null : Read(block, options, readErrors);
