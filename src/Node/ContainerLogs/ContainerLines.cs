@@ -4,35 +4,37 @@ using Weir.Protocol.Docker;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Labels of a container's two streams; null: the rules drop that stream.</summary>
+/// <summary>The labels of a container's two streams. A label set is null if the relabel rules drop that
+/// stream.</summary>
 public sealed record TailLabels(LabelSet? Stdout, LabelSet? Stderr);
 
-/// <summary>What became of lines since the last look.</summary>
+/// <summary>Counts the outcomes of a container's lines since the counts were last reset.</summary>
 public record struct LineCounts
 {
     public int Entries;
 
-    /// <summary>Dropped: nothing in them.</summary>
+    /// <summary>Lines that were dropped because they were empty.</summary>
     public int Empty;
 
-    /// <summary>Dropped: the relabelling rules drop their stream.</summary>
+    /// <summary>Lines that were dropped because the relabel rules drop their stream.</summary>
     public int Unwanted;
 
-    /// <summary>Longer than <see cref="ContainerLines.LineBytesMax"/>: delivered in parts.</summary>
+    /// <summary>Lines that were longer than <see cref="ContainerLines.LineBytesMax"/>, and were delivered in
+    /// parts.</summary>
     public int Split;
 
-    /// <summary>Without a timestamp: what the engine says about the log instead of what is in it.</summary>
+    /// <summary>Records that are not timestamped output, such as the engine's own error messages.</summary>
     public int Unreadable;
 
-    /// <summary>Read before, in the overlap of two connections.</summary>
+    /// <summary>Lines that were skipped because an earlier connection had already read them.</summary>
     public int Skipped;
 }
 
-/// <summary>Makes entries of the bytes of a container's log, and knows where reading stands.</summary>
-/// <remarks>Decides only; <see cref="LogReader"/> reads and sends. Not for use from two threads at once.</remarks>
+/// <summary>Decodes the bytes of a container's log into entries, and tracks the read position.</summary>
+/// <remarks>It does no I/O: <see cref="LogReader"/> reads and sends. Not thread-safe.</remarks>
 public sealed class ContainerLines(ContainerPlace place) : IDisposable
 {
-    /// <summary>Longest line delivered whole: what Loki takes by default (max_line_size).</summary>
+    /// <summary>The longest line that is delivered whole. This is Loki's default <c>max_line_size</c>.</summary>
     public const int LineBytesMax = 256 * 1024;
 
     private const int BatchLinesMax = 4096;
@@ -48,21 +50,21 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     private LineCounts _counts;
     private string _complaint = "";
 
-    /// <summary>Why this connection is of no more use; "" while it is.</summary>
+    /// <summary>The decoding error that made this connection unusable, or "" if there is none.</summary>
     public string Fault => _reader?.Fault ?? "";
 
-    /// <summary>Lines that were not known before came over this connection.</summary>
+    /// <summary>Whether this connection has brought a line that had not been read before.</summary>
     public bool HasNew { get; private set; }
 
     /// <summary>Whether an empty line becomes an entry. A reload can change the answer.</summary>
     internal Func<bool> KeepsEmptyLines { get; init; } = () => false;
 
-    /// <summary>The last fill has stopped before the end of the bytes.</summary>
+    /// <summary>Whether the last <c>Fill</c> stopped before the end of the buffered bytes.</summary>
     internal bool HasMore { get; private set; }
 
     internal int BufferedBytes => _reader?.BufferedBytes ?? 0;
 
-    /// <summary>Where the next connection has to go on.</summary>
+    /// <summary>The position from which the next connection must resume.</summary>
     public ContainerPlace Place
     {
         get
@@ -76,11 +78,12 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         }
     }
 
-    /// <summary>The log ends inside a line. Only of a kubelet: engines hold a line back until it has ended.</summary>
+    /// <summary>Whether the log ends inside a line. This applies only to a kubelet, because container engines send only
+    /// complete lines.</summary>
     internal bool HasUnfinished => _reader is { HasUnfinished: true, Origin.Server: LogServer.Kubelet };
 
-    /// <summary>A new connection: it brings lines from <see cref="ContainerPlace.Since"/> on, known ones
-    /// first.</summary>
+    /// <summary>Prepares for a new connection. Its lines start at <see cref="ContainerPlace.Since"/>, so the first ones
+    /// may have been read before.</summary>
     public void Begin(bool isTerminal, LogOrigin? origin = null)
     {
         var resumed = Place;
@@ -96,8 +99,8 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         HasNew = false;
     }
 
-    /// <summary>Copies that line, unless all of it was delivered before.</summary>
-    /// <returns>Empty: there is nothing to deliver.</returns>
+    /// <summary>Copies the unfinished last line, unless all of it was already delivered.</summary>
+    /// <returns>An empty array if there is nothing to deliver.</returns>
     internal byte[] CopyUnfinished(out long timestamp)
     {
         timestamp = 0;
@@ -105,11 +108,12 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         return stream.IsKnown(timestamp) || line.Length <= GetFlushedBytes(timestamp) ? [] : line;
     }
 
-    /// <summary>Adds that line as it is. If more of it comes later, the rest is a line of its own.</summary>
+    /// <summary>Adds the unfinished last line to the batch. If it grows later, the rest becomes a separate
+    /// line.</summary>
     internal void FlushUnfinished(LogBatch batch, TailLabels labels)
     {
         if (CopyUnfinished(out var timestamp) is not { Length: > 0 } line) return;
-        var stream = _stdout; // a copy: the line is not passed yet
+        var stream = _stdout; // a copy, because the position must not pass the line yet
         for (var at = GetFlushedBytes(timestamp); at < line.Length; at += LineBytesMax)
         {
             var part = line.AsSpan(at, Math.Min(line.Length - at, LineBytesMax));
@@ -119,26 +123,27 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         (_resume, _flushed) = (timestamp, new LinePrefix(timestamp, line.Length));
     }
 
-    /// <summary>Free memory to read into; give back what was read by <see cref="Advance"/>.</summary>
+    /// <summary>Returns a buffer to read into. Call <see cref="Advance"/> with the number of bytes read.</summary>
     public Memory<byte> Reserve(int bytes = DockerLogReader.ReadBytes) => _reader!.Reserve(bytes)[..bytes];
 
-    /// <param name="now">The server's clock is not further than this, in Unix nanoseconds.</param>
+    /// <param name="now">An upper bound of the server's current time, in Unix nanoseconds.</param>
     public void Advance(int bytes, long now = long.MaxValue)
     {
         _reader!.Advance(bytes);
         _reader.Origin = _reader.Origin with { Now = now };
     }
 
-    /// <summary>Gives back memory while nothing comes.</summary>
+    /// <summary>Releases buffer memory while the log is idle.</summary>
     public void Trim() => _reader!.Trim();
 
     /// <summary>Adds lines to the batch.</summary>
-    /// <param name="ended">The connection has ended in order: what is unfinished is a line all the same.</param>
-    /// <returns>False when the batch is full: there may be more.</returns>
+    /// <param name="ended">Whether the connection has ended normally. An unfinished last line is then added
+    /// too.</param>
+    /// <returns>False if the batch is full, and more lines may be buffered.</returns>
     public bool Fill(LogBatch batch, TailLabels labels, bool ended) => Fill(batch, labels, ended, machine: null);
 
-    /// <summary>Adds lines to the batch, up to one that is in doubt.</summary>
-    /// <returns>False when the batch is full, or the machine has a doubt.</returns>
+    /// <summary>Adds lines to the batch, and stops before a line at which the machine suspects a gap.</summary>
+    /// <returns>False if the batch is full, or the machine suspects a gap.</returns>
     internal bool Fill(LogBatch batch, TailLabels labels, bool ended, ReaderMachine? machine)
     {
         HasMore = false;
@@ -154,10 +159,11 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         return false;
     }
 
-    /// <summary>The container's run that ended then has been read to its end.</summary>
+    /// <summary>Records that the container's run that ended at <paramref name="finished"/> has been read to its
+    /// end.</summary>
     public void Finish(long finished) => _finished = finished;
 
-    /// <summary>The counts so far; they begin again at zero.</summary>
+    /// <summary>Returns the counts and resets them.</summary>
     public LineCounts TakeCounts()
     {
         var counts = _counts;
@@ -165,8 +171,8 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         return counts;
     }
 
-    /// <summary>What the engine last said instead of a line, "" for nothing; then it begins again with
-    /// nothing.</summary>
+    /// <summary>Returns and clears the last message that the engine sent instead of a log line, or "" if there is
+    /// none.</summary>
     public string TakeComplaint()
     {
         var complaint = _complaint;
@@ -174,12 +180,13 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         return complaint;
     }
 
-    /// <summary>A kubelet ends a response with its error and no newline. "": there is none.</summary>
+    /// <summary>Returns the error with which a kubelet ended its response, which has no newline, or "" if there is
+    /// none.</summary>
     internal string GetUnfinishedComplaint() => HasUnfinished ? ToComplaint(_reader!.GetUntimedRest()) : "";
 
     public void Dispose() => _reader?.Dispose();
 
-    /// <summary>Changes the place, between two connections.</summary>
+    /// <summary>Sets the read position. Call it only between connections.</summary>
     internal void MoveTo(ContainerPlace place)
     {
         _reader?.Reset();
@@ -203,7 +210,8 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         }
 
         ref var stream = ref line.Stream == DockerStream.Stdout ? ref _stdout : ref _stderr;
-        // Known lines take part in it: what follows them gets the same timestamps as the first time.
+        // Lines that were read before also pass through Unique, so that later lines get the same timestamps as the
+        // first time.
         var timestamp = stream.Unique(line.Timestamp);
         if (stream.IsKnown(line.Timestamp))
         {
@@ -243,7 +251,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         batch.Add(timestamp, labels, line, stored - 1);
     }
 
-    /// <summary>One stream over one connection.</summary>
+    /// <summary>The read position and deduplication state of stdout or stderr during one connection.</summary>
     private struct Stream
     {
         private readonly StreamPlace _resumed;
@@ -263,11 +271,8 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         public void Pass(long timestamp) => Place = Place.After(timestamp);
 
         /// <summary>Whether the line was read over an earlier connection.</summary>
-        /// <remarks>
-        /// Known lines come first, in the same order. They end with the line that the place names; or, where that is
-        /// gone
-        /// with a rotated file, before the first line that is later than all that was read.
-        /// </remarks>
+        /// <remarks>Known lines come first, in their original order. They end at the line of the stored position. If
+        /// rotation has removed that line, they end before the first line that is newer than every line read.</remarks>
         public bool IsKnown(long timestamp)
         {
             if (!_skips) return false;

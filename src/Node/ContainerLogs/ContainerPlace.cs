@@ -4,25 +4,27 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Where reading stands in one stream (stdout or stderr) of a container.</summary>
-/// <param name="Timestamp">Of the last line that was read, in Unix nanoseconds; 0: none was.</param>
-/// <param name="Lines">Lines in a row, up to that one, with that timestamp.</param>
-/// <param name="Latest">The greatest timestamp that was read: above the last one after a clock was set back.</param>
+/// <summary>The read position in one stream (stdout or stderr) of a container.</summary>
+/// <param name="Timestamp">The timestamp of the last line that was read, in Unix nanoseconds, or 0 if none was
+/// read.</param>
+/// <param name="Lines">How many consecutive lines with that timestamp have been read.</param>
+/// <param name="Latest">The greatest timestamp that was read. It exceeds <paramref name="Timestamp"/> if the clock was
+/// set back.</param>
 public readonly record struct StreamPlace(long Timestamp, int Lines, long Latest)
 {
-    /// <summary>The place behind one more line.</summary>
+    /// <summary>Returns the position after one more line.</summary>
     public StreamPlace After(long timestamp) => timestamp == Timestamp
         ? this with { Lines = Lines + 1 }
         : new StreamPlace(timestamp, 1, Math.Max(Latest, timestamp));
 
-    /// <summary>This place, or the one at which only what is older than <paramref name="timestamp"/> was
+    /// <summary>Rewinds the position, if necessary, so that only lines older than <paramref name="timestamp"/> count as
     /// read.</summary>
     public StreamPlace HeldBackTo(long timestamp) =>
         Timestamp < timestamp ? this : new StreamPlace(timestamp, 0, timestamp);
 }
 
-/// <summary>The start of a line whose newline has not come.</summary>
-/// <param name="Length">In bytes; 0: there is no such line.</param>
+/// <summary>The first part of a line whose newline has not arrived yet.</summary>
+/// <param name="Length">The length in bytes, or 0 if there is no such line.</param>
 internal readonly record struct LinePrefix(long Timestamp, int Length);
 
 /// <summary>The run of a pod's container that is being read. Each run has a log of its own.</summary>
@@ -30,24 +32,24 @@ internal readonly record struct LinePrefix(long Timestamp, int Length);
 /// <param name="After">Lines up to this timestamp belong to earlier runs.</param>
 internal sealed record PodRun(int Number, long After);
 
-/// <summary>Where reading stands in the log of a container. The position's context holds it; its offset is
-/// <see cref="Resume"/>.</summary>
-/// <remarks>
-/// The engine stamps a line before it stores it, on each stream by itself: within a stream the stamps rise, between the
-/// two they may be out of order. So each stream has a place of its own, and what is asked for begins
-/// <see cref="Disorder"/> earlier; what was read before is recognised by timestamp and count, and skipped.
-/// </remarks>
-/// <param name="Resume">Unix nanoseconds: of the last line stored, or of an unfinished line if that is earlier.</param>
-/// <param name="Finished">When the run of the container ended that was read to its end; 0: none was.</param>
+/// <summary>The read position in a container's log. It is stored in the context of a <see cref="SourcePosition"/>,
+/// whose offset is <see cref="Resume"/>.</summary>
+/// <remarks>The engine timestamps each stream separately before it stores a line. Timestamps rise within a stream, but
+/// may be out of order between the two. So each stream has its own position, and a request starts
+/// <see cref="Disorder"/> earlier. Lines that were already read are recognised by timestamp and count, and
+/// skipped.</remarks>
+/// <param name="Resume">The timestamp of the last line read, or of an unfinished line if that is earlier, in Unix
+/// nanoseconds.</param>
+/// <param name="Finished">The end time of the container's last run that was read completely, or 0 if there is
+/// none.</param>
 public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace Stderr, long Finished)
 {
-    /// <summary>The most by which a line may be stored behind a younger one of the other stream: writers of both
-    /// streams wait for the same lock, in turn, so it takes a stop of the whole engine to reach even a
-    /// second.</summary>
+    /// <summary>The most by which a line may be older than a line of the other stream that was stored before it. The
+    /// writers of both streams take turns on one lock, so even a second requires a pause of the whole engine.</summary>
     public static readonly TimeSpan Disorder = TimeSpan.FromSeconds(10);
 
-    /// <summary>What a terminal's single stream is read again by: equal timestamps before the last line decide which
-    /// one that line was given.</summary>
+    /// <summary>How far before the position a terminal's single stream is read again. Earlier lines with equal
+    /// timestamps determine the timestamp that the last line was delivered with.</summary>
     public static readonly TimeSpan TerminalOverlap = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Timestamps that are out of order by more than this mean that a clock was set back.</summary>
@@ -57,10 +59,10 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     private const int FieldsWithFlushed = 10;
     private const int FieldsWithRun = 12;
 
-    /// <summary>Nothing was read.</summary>
+    /// <summary>The position before any line has been read.</summary>
     public static ContainerPlace Start { get; } = new(0, default, default, 0);
 
-    /// <summary>What was delivered of the line after this place.</summary>
+    /// <summary>The part of the next, unfinished line that has already been delivered.</summary>
     internal LinePrefix Flushed { get; init; }
 
     /// <summary>Null for Docker, and until the status of a pod is known.</summary>
@@ -72,7 +74,7 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// <summary>Whether the log had a line at this place. <see cref="OfSeconds"/> only names a time.</summary>
     internal bool IsAtLine => Stdout.Lines > 0 || Stderr.Lines > 0 || Resume % UnixNanoseconds.PerSecond != 0;
 
-    /// <summary>Whether a line is known to be stored before all unread ones.</summary>
+    /// <summary>Whether a line is known to be stored before all unread lines.</summary>
     internal bool IsAfter(long timestamp, bool isStderr)
     {
         var stream = isStderr ? Stderr : Stdout;
@@ -83,13 +85,12 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
             && (timestamp < stream.Timestamp || (timestamp == stream.Timestamp && stream.Lines == 1));
     }
 
-    /// <summary>From when on the engine is asked for lines, in Unix nanoseconds.</summary>
-    /// <param name="isTerminal">One stream only: its lines are in order, so <see cref="TerminalOverlap"/> does.</param>
-    /// <param name="now">
-    /// A place after this means that the clock was set back since: then all is asked for, since new lines may be
-    /// stamped
-    /// earlier than old ones. A clock set back and past the place again while nobody reads goes unnoticed.
-    /// </param>
+    /// <summary>Returns the time from which to request lines from the engine, in Unix nanoseconds.</summary>
+    /// <param name="isTerminal">Whether the log has a single stream. Its lines are in order, so
+    /// <see cref="TerminalOverlap"/> is enough.</param>
+    /// <param name="now">The current time. If the position is later, the clock was set back, and the whole log is
+    /// requested because new lines may have earlier timestamps than old ones. This goes unnoticed if the clock passes
+    /// the position again while the log is not being read.</param>
     public long Since(bool isTerminal, long now) =>
         Resume > now || IsClockSetBack(now) ? 0
         : Math.Max(0, Resume - UnixNanoseconds.Of(isTerminal ? TerminalOverlap : Disorder));
@@ -102,7 +103,7 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
         $"{(Run is null ? 1 : 2)} {Resume} {Stdout.Timestamp} {Stdout.Lines} {Stdout.Latest} "
         + $"{Stderr.Timestamp} {Stderr.Lines} {Stderr.Latest} {Finished}{FormatOptional()}"));
 
-    /// <summary>The place that a position stands for.</summary>
+    /// <summary>Parses a stored position.</summary>
     /// <remarks>
     /// A stage that holds lines back lowers the offset below the context's. Then everything after the offset is read
     /// again, on both streams: the offset does not say which of them has the held line.
@@ -126,10 +127,10 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     internal static bool IsHeldBack(SourcePosition position) =>
         TryParse(position.Context, out var place) && position.Offset < place.Resume;
 
-    /// <summary>The place at which Promtail or Alloy left off.</summary>
-    /// <param name="seconds">Of the last line delivered, in Unix seconds: lines of that second come again, with the
-    /// timestamps they had, so that Loki keeps one of each.</param>
-    /// <returns>Null: that is no position of a container.</returns>
+    /// <summary>Converts a position from Promtail or Alloy.</summary>
+    /// <param name="seconds">The time of the last delivered line, in Unix seconds. The lines of that second are read
+    /// again with their original timestamps, so that Loki deduplicates them.</param>
+    /// <returns>Null if the text is not a valid container position.</returns>
     public static ContainerPlace? OfSeconds(string seconds)
     {
         if (!long.TryParse(seconds, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

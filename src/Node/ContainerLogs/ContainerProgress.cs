@@ -4,19 +4,21 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>What the admin endpoint shows of one container.</summary>
-/// <param name="Position">The timestamp of the last line that was read; null: none was.</param>
+/// <summary>The status of one container's tail in the admin API.</summary>
+/// <param name="Position">The timestamp of the last line that was read, or null if none was read.</param>
 /// <param name="State">waiting, following, reconnecting or ended.</param>
-/// <param name="LastError">"": none since the last line.</param>
+/// <param name="LastError">The last error, or "" if there was none since the last line.</param>
 public sealed record TailStatus(
     string Id, string Name, string Stdout, string Stderr, DateTimeOffset? Position, string State, string LastError);
 
-/// <summary>How far the log of one container is read, and with which labels.</summary>
-/// <remarks>Written by the loop of its tail, the labels by the component; read from any thread.</remarks>
+/// <summary>The shared state of one container's tail: its position, labels and current problem.</summary>
+/// <remarks>The tail's loop writes it, except for the labels, which the component sets. Any thread may read
+/// it.</remarks>
 /// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
 internal sealed class ContainerProgress(string id, string name, TailLabels labels, TimeProvider time, Action changed)
 {
-    /// <summary>Failures for less time are routine: a container starts or is removed, or a server restarts.</summary>
+    /// <summary>Shorter failures are not reported, because they are routine when a container starts or is removed, or a
+    /// server restarts.</summary>
     private static readonly TimeSpan FailingTimeMax = TimeSpan.FromSeconds(30);
 
     private volatile Fault? _problem;
@@ -35,21 +37,21 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
 
     public TimestampBacklog Backlog { get; } = new(time);
 
-    /// <summary>For lines that are read from now on.</summary>
+    /// <summary>The labels for the lines that are read from now on.</summary>
     public TailLabels Labels
     {
         get => _labels;
         set => _labels = value;
     }
 
-    /// <summary>As in <see cref="TailStatus"/>.</summary>
+    /// <summary>One of waiting, following, reconnecting and ended.</summary>
     public string State
     {
         get => _state;
         set => _state = value;
     }
 
-    /// <summary>"": none since the last line.</summary>
+    /// <summary>The last error, or "" if there was none since the last line.</summary>
     public string LastError
     {
         get => _lastError;
@@ -58,7 +60,7 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
 
     public RunMachine Runs { get; } = new();
 
-    /// <summary>The output waits for its pipeline.</summary>
+    /// <summary>Whether the tail is waiting for the pipeline to accept a batch.</summary>
     public bool IsSending
     {
         get => _isSending;
@@ -94,10 +96,10 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         }
     }
 
-    /// <summary>Null while the log is read.</summary>
+    /// <summary>Why the log cannot be read, or null if there is no problem.</summary>
     public Fault? Problem => _problem;
 
-    /// <summary>The log could not be opened or read.</summary>
+    /// <summary>Records that the log could not be opened or read.</summary>
     /// <param name="isPermanent">A retry will not help, or the request has hung, so it is a problem at once.</param>
     public void NoteFailure(Fault fault, bool isPermanent)
     {
@@ -117,7 +119,7 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         SetProblem(null);
     }
 
-    /// <summary>Lines were handed on up to there.</summary>
+    /// <summary>Records that lines up to this timestamp were sent to the pipeline, and clears the last error.</summary>
     public void MoveTo(long position)
     {
         Volatile.Write(ref _position, position);

@@ -1,28 +1,31 @@
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>What a request for the last records of a log has brought.</summary>
+/// <summary>The result of a request for the last records of a log.</summary>
 /// <param name="Head">The timestamps of its first lines.</param>
 internal sealed record TailSample(long Records, IReadOnlyList<long> Head, bool HasError)
 {
-    /// <summary>Few logs grow by more between two requests.</summary>
+    /// <summary>The most timestamps in <see cref="Head"/>. Few logs grow by more lines between two requests.</summary>
     public const int HeadLinesMax = 1024;
 
     public long Earliest => Head.DefaultIfEmpty(long.MaxValue).Min();
 }
 
 /// <summary>A tail without a damaged record. It counts from the end, so it begins later as the log grows.</summary>
-/// <param name="HasPlace">It reached back to the lines that were read, so no line has to be skipped.</param>
-/// <param name="IsDamageCertain">Otherwise a longer tail may only have been longer than the log.</param>
+/// <param name="HasPlace">Whether the tail reaches back to the lines that were already read, so that no line has to be
+/// skipped.</param>
+/// <param name="IsDamageCertain">Whether damage was confirmed. If not, a longer tail may have failed only because the
+/// log is shorter.</param>
 internal sealed record IntactTail(int Records, bool HasPlace, bool IsDamageCertain);
 
-/// <summary>Finds the longest tail of a Docker log that has no damaged record. A request that reads across one fails,
-/// or brings too few records.</summary>
+/// <summary>Finds the longest tail of a Docker log that has no damaged record. A request that reads across such a
+/// record fails, or returns too few records.</summary>
 internal static class DamageSearch
 {
-    /// <summary>Without evidence, a search is only a precaution, and must not delay a long backlog.</summary>
+    /// <summary>The longest tail to try without evidence of damage. Such a search is only a precaution, and must not
+    /// delay a long backlog.</summary>
     private const int PrecautionTailMax = 16 * 1024;
 
-    /// <summary>The same where whole files can be hidden.</summary>
+    /// <summary>Replaces <see cref="PrecautionTailMax"/> for servers that skip the rest of a damaged file.</summary>
     private const int FilePrecautionTailMax = 256 * 1024;
 
     /// <returns>The tail to follow the log with; null if there is no damage, or no line after it.</returns>
@@ -68,7 +71,8 @@ internal static class DamageSearch
         IntactTail? Found(bool isCertain) => intact > 0 ? new IntactTail(intact, isPlaceReached, isCertain) : null;
     }
 
-    /// <summary>If no record was left out of a sample, a tail of one more record begins where it did.</summary>
+    /// <summary>Checks whether a short sample is the whole log. If so, a request for one more record starts at the same
+    /// line.</summary>
     private static async Task<bool> IsWholeLogAsync(LogProbe probe, TailSample sample, CancellationToken cancel)
     {
         if (sample.Records == 0) return true;

@@ -4,12 +4,13 @@ namespace Weir.Node.ContainerLogs;
 /// </summary>
 internal sealed class DamageWatch
 {
-    private long _end; // the log's last line, until the response has shown it
-    private long _runStart; // until the response has passed it
+    private long _end; // the log's last timestamp; 0 once the response has reached it
+    private long _runStart;
     private bool _isBeforeRun;
     private bool _maySearch;
 
-    /// <param name="runStart">When the latest run began, if a power cut may have ended the one before; else 0.</param>
+    /// <param name="runStart">When the container's latest run began, if a power cut may have ended the previous run.
+    /// Otherwise 0.</param>
     public void Begin(LogOpening opening, LogTraits traits, long runStart)
     {
         _end = traits.AtDamage == DamageResponse.SkipFile ? opening.End : 0;
@@ -21,7 +22,8 @@ internal sealed class DamageWatch
 
     public bool IsEndDue => _end > 0;
 
-    /// <param name="position">The last line that was read before this response; 0 if it was shown.</param>
+    /// <param name="position">The timestamp of the last line that was read before this response, or 0 if the response
+    /// has included that line.</param>
     public Doubt Examine(long next, long position)
     {
         if (_end == 0) return Doubt.None;
@@ -32,7 +34,7 @@ internal sealed class DamageWatch
         return Doubt.None;
     }
 
-    /// <summary>A search has found no damage.</summary>
+    /// <summary>Clears a suspicion after a search has found no damage.</summary>
     public void Dismiss(Doubt doubt)
     {
         _maySearch = false;

@@ -8,13 +8,14 @@ namespace Weir.Node.ContainerLogs;
 /// Times are Unix nanoseconds on the server's clock.</remarks>
 internal sealed class FollowerLag(LogTraits traits)
 {
-    /// <summary>Docker queues 4,096 lines before a slow reader holds up its follower.</summary>
+    /// <summary>The lines in a window. Docker queues 4,096 lines before a slow reader blocks its follower.</summary>
     private const int WindowLines = 1024;
 
-    /// <summary>More than a pause between two reads collects.</summary>
+    /// <summary>The minimum size of a window in bytes. It is more than accumulates during a pause between two
+    /// reads.</summary>
     private const int WindowBytesMin = 64 * 1024;
 
-    /// <summary>What the json-file driver adds to a line.</summary>
+    /// <summary>The bytes that the json-file driver adds to each line.</summary>
     private const int LineOverheadBytes = 70;
 
     /// <summary>The follower can take this long from the end of one file to the next.</summary>
@@ -40,14 +41,16 @@ internal sealed class FollowerLag(LogTraits traits)
     /// <summary>The timestamp of the last new line; 0 if there was none.</summary>
     public long Last { get; private set; }
 
-    /// <summary>How long the container took for the last window, up to a second.</summary>
+    /// <summary>How long the container took to write the lines of the last window, in nanoseconds, up to a
+    /// second.</summary>
     public long WindowSpan { get; private set; }
 
     public bool IsInBurst => Last <= _backlogUntil;
 
     public bool IsBehind => IsInBurst || Last < _blockedUntil;
 
-    /// <summary>Escapes and labels make a file larger than its lines.</summary>
+    /// <summary>Whether enough was read to fill a log file. Escapes and labels make a file larger than its lines, so a
+    /// quarter of its size counts.</summary>
     public bool MayHaveFilledFile => _bytes >= traits.FileBytes / 4;
 
     public void NoteLine(long timestamp, int bytes, long readAt)
@@ -80,7 +83,8 @@ internal sealed class FollowerLag(LogTraits traits)
     /// <summary>Whether a file can have filled before this line. No engine writes a byte per nanosecond.</summary>
     public bool IsJumpInBurst(long next) => IsInBurst && next - Last >= traits.FileBytes;
 
-    /// <summary>Otherwise the follower had reached the end of the log before this line was written.</summary>
+    /// <summary>Whether the next line already existed when the last one was read. If not, the follower had reached the
+    /// end of the log.</summary>
     public bool WasWaiting(long next) => next <= _lastReadAt + SwitchTime;
 
     public bool IsJumpWhileBlocked(long next) => next <= _blockedUntil && next - Last > UnixNanoseconds.PerSecond;

@@ -26,8 +26,9 @@ internal enum GapVerdict : byte
 
 /// <summary>A time range of a log in which lines may be missing, with the evidence. Times are Unix nanoseconds.
 /// </summary>
-/// <param name="From">The last line that was read.</param>
-/// <param name="To">The first line that the log has after it, or when the log was gone.</param>
+/// <param name="From">The timestamp of the last line that was read.</param>
+/// <param name="To">The timestamp of the next line that the log still has, or the time at which the log was found
+/// missing.</param>
 internal sealed record LogGap(long From, long To, GapCause Cause)
 {
     /// <summary>A line in the range was seen unread, or was read and never left a stage.</summary>
@@ -42,7 +43,7 @@ internal sealed record LogGap(long From, long To, GapCause Cause)
     /// <summary>Another node may have read the range.</summary>
     public bool WasHandedOver { get; init; }
 
-    /// <summary>The container often wrote nothing for this long.</summary>
+    /// <summary>The length of a pause that is normal for this container, in nanoseconds.</summary>
     public long UsualPause { get; init; }
 }
 

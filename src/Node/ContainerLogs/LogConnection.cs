@@ -2,14 +2,16 @@ using Weir.Protocol.Docker;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>When a log was opened. Times are Unix nanoseconds on the server's clock.</summary>
-/// <param name="Since">The filter of the request.</param>
-/// <param name="RequestedAt">The server has opened all files with lines up to this time.</param>
-/// <param name="AnsweredAt">Later lines come from its follower.</param>
-/// <param name="ServerAhead">The least by which that clock is ahead of ours. It can be a second more.</param>
+/// <summary>Describes the request that opened a log. Times are Unix nanoseconds on the server's clock.</summary>
+/// <param name="Since">The time from which lines were requested.</param>
+/// <param name="RequestedAt">When the request was sent. The server has opened all files with lines up to this
+/// time.</param>
+/// <param name="AnsweredAt">When the response began. Later lines come from the server's follower.</param>
+/// <param name="ServerAhead">The minimum by which the server's clock is ahead of ours. The real difference can be a
+/// second more.</param>
 internal sealed record LogOpening(long Since, long RequestedAt, long AnsweredAt, long ServerAhead)
 {
-    /// <summary>The log's last line before the request; 0 if that is unknown.</summary>
+    /// <summary>The timestamp of the log's last line before the request, or 0 if it is unknown.</summary>
     public long End { get; init; }
 
     /// <summary>The response has only a tail, which <see cref="DamageSearch"/> has found.</summary>
@@ -34,7 +36,8 @@ internal sealed class LogConnection(
 
     public LogOpening Opening { get; set; } = opening;
 
-    /// <summary>From <see cref="PeekAsync"/>; 0 if the response does not begin with a line.</summary>
+    /// <summary>The timestamp of the first line, which <see cref="PeekAsync"/> sets. It is 0 if the response does not
+    /// begin with a line.</summary>
     public long FirstTimestamp { get; private set; }
 
     public bool BeginsWithStderr { get; private set; }
@@ -43,7 +46,7 @@ internal sealed class LogConnection(
     public Task WaitToReadAsync() => _ready ??= _head.IsEmpty
         ? body.ReadAsync(Memory<byte>.Empty, _closed.Token).AsTask() : Task.CompletedTask;
 
-    /// <returns>0 at the end.</returns>
+    /// <returns>The number of bytes read, or 0 at the end of the response.</returns>
     /// <exception cref="IOException">The connection broke.</exception>
     public async ValueTask<int> ReadAsync(Memory<byte> buffer)
     {

@@ -5,10 +5,11 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Why no more lines will follow.</summary>
+/// <summary>Why a container's log will have no more lines.</summary>
 internal enum LogEnd : byte
 {
-    /// <summary>A run has ended, or its log cannot be opened any more. The container's fate is still open.</summary>
+    /// <summary>A run has ended, or its log can no longer be opened. It is not known yet whether the container is
+    /// gone.</summary>
     RunEnded,
 
     /// <summary>The container has stopped, and its log was read to the end.</summary>
@@ -18,8 +19,8 @@ internal enum LogEnd : byte
     Gone,
 }
 
-/// <summary>Passes the lines of one container to the pipeline, with their positions. It owns the inlet, so every way to
-/// end releases the lines that stages hold.</summary>
+/// <summary>Sends the lines of one container to the pipeline, with their positions. It owns the inlet, so the lines
+/// that stages hold are released however the tail ends.</summary>
 internal sealed class LogOutput(LogContext context, ContainerProgress progress, ContainerPlace start) : IAsyncDisposable
 {
     /// <summary>The least time between two reads of the log of Weir's own container.</summary>
@@ -37,10 +38,11 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
 
     public ContainerLines Lines { get; } = new(start) { KeepsEmptyLines = context.KeepsEmptyLines };
 
-    /// <summary>The place after the last batch. Any thread.</summary>
+    /// <summary>The read position after the last batch. Any thread may read it.</summary>
     public ContainerPlace Sent => _sent;
 
-    /// <summary>Whether <see cref="ReleaseOverdueAsync"/> is due every second while the log is silent.</summary>
+    /// <summary>Whether lines are held back. If so, call <see cref="ReleaseOverdueAsync"/> every second while the log
+    /// is silent.</summary>
     public bool HoldsLines => _inlet.HoldsLines || Lines.CopyUnfinished(out _).Length > 0;
 
     public static LogBatch CreateSmallBatch() => new(SmallBatchBytes, SmallBatchLines);
@@ -77,7 +79,7 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
         progress.MoveTo(place.Resume);
     }
 
-    /// <summary>Between two connections: commits a change of the place.</summary>
+    /// <summary>Commits a changed read position with an empty batch. Call it between connections.</summary>
     public Task StoreAsync(CancellationToken cancel) => SendAsync(CreateSmallBatch(), cancel, evenIfEmpty: true);
 
     public async Task ReleaseOverdueAsync(CancellationToken cancel)
@@ -87,9 +89,9 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
         await _inlet.ReleaseAsync(ending: false, cancel);
     }
 
-    /// <summary>Between two connections to a kubelet: delivers a last line without a newline, unless the log has more
-    /// of it.</summary>
-    /// <param name="isStoppedAsync">Whether the container does not run now.</param>
+    /// <summary>Delivers a last line that has no newline, unless the log has more of it. Call it between connections to
+    /// a kubelet.</summary>
+    /// <param name="isStoppedAsync">Returns whether the container is stopped.</param>
     /// <returns>Whether a line was delivered.</returns>
     public async Task<bool> TryFlushAsync(
         LogProbe probe, Func<CancellationToken, Task<bool>> isStoppedAsync, CancellationToken cancel)
@@ -126,7 +128,8 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
         }
         catch (Exception refused) when (refused is OperationCanceledException or PositionLostException)
         {
-            // The position stays before them. They are read again, or are a loss if the container is gone by then.
+            // The position stays before the held lines. They are read again, or reported as lost if the container is
+            // gone by then.
             progress.Runs.NoteUnread();
         }
         finally

@@ -5,40 +5,42 @@ using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>What has become of a line that lacked its newline when a connection ended.</summary>
+/// <summary>The state of a line that had no newline when its connection ended.</summary>
 internal enum UnfinishedState : byte
 {
-    /// <summary>The log has more of it: only the connection was cut.</summary>
+    /// <summary>The log has more of the line, so only the connection was cut.</summary>
     Continued,
 
-    /// <summary>The log still ends with it.</summary>
+    /// <summary>The log still ends with the unfinished line.</summary>
     Unchanged,
 
-    /// <summary>The log does not have it any more: the container was restarted or removed.</summary>
+    /// <summary>The log no longer has the line, because the container was restarted or removed.</summary>
     Gone,
 }
 
-/// <summary>The requests for one container's log. Searches do not follow the log, because only the end of a response
-/// proves that a line is missing.</summary>
+/// <summary>Sends the requests that open, check and search one container's log. Searches do not follow the log, because
+/// only the end of a response proves that a line is missing.</summary>
 /// <remarks>Every method throws <see cref="IOException"/> if the log cannot be read now.</remarks>
 internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
 {
     /// <summary>The range of <see cref="LogRequest.Tail"/> in searches for the position.</summary>
     public const int TailMin = 4096, TailMax = 16 * 1024 * 1024, TailFactor = 4;
 
-    /// <summary>Enough for a reader that has kept up, and for all pieces of a long line.</summary>
+    /// <summary>A tail length that is enough for a reader that has kept up, and for all pieces of a long
+    /// line.</summary>
     public const int ShortTail = 64;
 
     /// <summary>A response that is silent for longer counts as ended. At worst, lines are then duplicated.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
 
-    /// <summary>Docker finds the last lines in milliseconds. In a truncated log it spins until the client leaves.
-    /// </summary>
+    /// <summary>The timeout of a tail request. Docker finds the last lines in milliseconds, but in a truncated log it
+    /// spins until the client disconnects.</summary>
     private static readonly TimeSpan TailTimeMax = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan OpenTimeMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>Docker decodes all lines before <c>since</c> too.</summary>
+    /// <summary>The timeout of a search. It is long because Docker also decodes all lines before
+    /// <c>since</c>.</summary>
     private static readonly TimeSpan SearchTimeMax = TimeSpan.FromMinutes(2);
 
     private enum ScanEnd : byte
@@ -63,8 +65,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
 
     /// <summary>Opens the log to follow it. Podman 4 and some proxies send no headers before the first line, so the
     /// request may wait for as long as the log has no new line.</summary>
-    /// <param name="noteQuiet">Called whenever that is confirmed.</param>
-    /// <returns>Null: the container is gone.</returns>
+    /// <param name="noteQuiet">Called each time a check confirms that the log has no new line.</param>
+    /// <returns>Null if the container is gone.</returns>
     public Task<LogConnection?> FollowAsync(
         ContainerPlace place, LogRequest request, Action noteQuiet, CancellationToken cancel)
     {
@@ -119,7 +121,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         }
     }
 
-    /// <returns>Its timestamp, even if it ends no line; 0 if there is none, or the response hangs.</returns>
+    /// <returns>The timestamp of the log's last record, even if that ends no line. It is 0 if there is none, or the
+    /// response hangs.</returns>
     public async Task<long> FindLastRecordAsync(long since, CancellationToken cancel)
     {
         var last = 0L;
@@ -131,8 +134,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         bool Visit(DockerLine line) => (last = line.Timestamp) > 0;
     }
 
-    /// <param name="since">Earlier lines are of no interest. Without it, Podman scans the whole journal of the
-    /// container, and Docker before 27.4 decompresses every rotated file.</param>
+    /// <param name="since">Limits the search to later lines. Without it, Podman scans the container's whole journal,
+    /// and Docker before 27.4 decompresses every rotated file.</param>
     /// <returns>The timestamp of the last line; 0 if there is none.</returns>
     public async Task<long> FindEndAsync(long since, CancellationToken cancel) =>
         await TryFindEndAsync(since, cancel) ?? throw CreateTimeout();
@@ -151,7 +154,7 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         }
     }
 
-    /// <summary>Finds out whether a new connection would bring lines after this place.</summary>
+    /// <summary>Checks whether a new connection would return lines after this position.</summary>
     /// <param name="needless">Ends the check when it completes. The result is null then.</param>
     public async Task<LogCheck?> CheckAsync(
         ContainerPlace place, bool isTruncated, Task needless, CancellationToken cancel)
@@ -184,8 +187,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         }
     }
 
-    /// <summary>Checks a place after the clock was set back, when timestamps cannot tell new lines from old ones. If
-    /// the last line that was read of a stream is gone, its lines are new unless they must be older.</summary>
+    /// <summary>Verifies a position after the clock was set back, when timestamps cannot distinguish new lines from old
+    /// ones. If a stream's last read line is gone, its lines count as new unless they must be older.</summary>
     public async Task<ContainerPlace> VerifyAsync(ContainerPlace place, CancellationToken cancel)
     {
         var (stdout, stderr) = (new Search(place.Stdout, Now), new Search(place.Stderr, Now));
@@ -236,7 +239,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         var latest = Math.Max(place.Stdout.Latest, place.Stderr.Latest);
         var since = GetSince(place);
         var end = isTruncated ? null : await TryFindEndAsync(since, cancel);
-        // Timestamps cannot tell new lines from old ones then. A new connection verifies the place.
+        // With the clock set back, timestamps cannot distinguish new lines from old ones. A new connection verifies the
+        // position.
         if (place.IsClockSetBack(Now) && end != place.Stdout.Timestamp && end != place.Stderr.Timestamp)
         {
             if (end is null && IsDocker) return LogCheck.TruncatedUnverified;
@@ -245,8 +249,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
 
         if (end <= latest) return LogCheck.Quiet;
         if (end is null && !IsDocker) throw CreateTimeout();
-        // The last line is cheap to get but no proof. It can be the end of a long line, with a timestamp of its own.
-        // And a server can search a large log for minutes, so one that has answered gets no time limit.
+        // The last line is cheap to get, but proves nothing: it can be the end of a long line, with its own timestamp.
+        // A server can search a large log for minutes, so there is no time limit once it has responded.
         var limit = end is not null ? Timeout.InfiniteTimeSpan : isTruncated ? SearchTimeMax : SilenceMax;
         var found = 0L;
         var tail = end is not null && traits.ScansFromStart ? ShortTail : 0;
@@ -254,16 +258,16 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
             since, tail, line => (found = Math.Max(found, line.Timestamp)) > latest, limit, cancel);
         if (scan == ScanEnd.Silence) throw CreateTimeout();
         if (scan == ScanEnd.Error) throw new IOException("the engine cannot read the log");
-        // Damage can end that scan early. These versions give all pieces of a line one timestamp.
+        // Damage can end the scan early. These Docker versions give all pieces of a line the same timestamp.
         if (traits.AtDamage == DamageResponse.SkipFile) found = Math.Max(found, end ?? 0);
-        // A slow engine hangs too, but still has the lines that were read.
+        // A slow engine also times out, but unlike a truncated log it still has the lines that were read.
         if (found <= latest) return end is null && found < latest ? LogCheck.TruncatedAndQuiet : LogCheck.Quiet;
         if (end is null) return LogCheck.TruncatedWithUnread;
         context.Logs.NoteLine(id, found);
         return LogCheck.HasUnread;
     }
 
-    /// <returns>Null if the response hangs.</returns>
+    /// <returns>The timestamp of the last line, 0 if there is none, or null if the response hangs.</returns>
     private async Task<long?> TryFindEndAsync(long since, CancellationToken cancel)
     {
         var end = 0L;
@@ -300,7 +304,7 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
     }
 
     /// <param name="visit">Returns true to end the scan.</param>
-    /// <param name="visitRest">Gets the reader at the end, with what was not a whole line.</param>
+    /// <param name="visitRest">Called with the reader after the scan, to examine an incomplete last line.</param>
     private async Task<ScanEnd> ScanAsync(
         long since, int tail, Func<DockerLine, bool> visit, TimeSpan silenceMax, CancellationToken cancel,
         Action<DockerLogReader>? visitRest = null)
@@ -331,12 +335,13 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         return isDone ? ScanEnd.Complete : ScanEnd.Silence;
     }
 
-    /// <summary>The search for the place of one stream.</summary>
+    /// <summary>Searches the lines of one stream for its stored position.</summary>
     private sealed class Search(StreamPlace wanted, long now)
     {
         private StreamPlace _passed;
 
-        /// <summary>Until the line is found, the last one that must be older.</summary>
+        /// <summary>The wanted position once it is found. Until then, the position after the last line that must be
+        /// older.</summary>
         public StreamPlace Found { get; private set; }
 
         public bool IsDone => Found.Timestamp == wanted.Timestamp && Found.Lines == wanted.Lines;
@@ -349,7 +354,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
             else if (Found.Timestamp != wanted.Timestamp && IsOlder(timestamp)) Found = _passed;
         }
 
-        /// <summary>A truncation removes the last line that was read, and leaves older ones in rotated files.</summary>
+        /// <summary>Whether a line must be older than the wanted one. A truncation removes the last line that was read,
+        /// but leaves older lines in rotated files.</summary>
         private bool IsOlder(long timestamp)
         {
             if (timestamp > now) return timestamp <= wanted.Latest;

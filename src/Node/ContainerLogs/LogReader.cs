@@ -11,7 +11,7 @@ namespace Weir.Node.ContainerLogs;
 /// asks for, in one loop.</summary>
 internal sealed class LogReader(LogContext context, ContainerProgress progress, LogOutput output)
 {
-    /// <summary>A full batch with its entries, and the buffer that is read into.</summary>
+    /// <summary>The memory to reserve for a full batch with its entries, and for the read buffer.</summary>
     private const int ReadMemoryBytes = 2 * LogBatch.ArenaDefault;
 
     private const int QuietBytesMax = 16 * 1024;
@@ -23,10 +23,10 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     private readonly ReaderMachine _machine = new(context.Random.NextDouble(), progress.Runs);
     private readonly ContainerLines _lines = output.Lines;
     private readonly TimeProvider _time = context.Host.Time;
-    private bool _isQuiet = true; // by its last batch
+    private bool _isQuiet = true; // whether the last batch was small
     private long _knownEnd; // only for MeasureBacklogAsync
 
-    /// <summary>What the server sent in place of a line in the last response; "" for nothing.</summary>
+    /// <summary>The message that the last response had in place of a line, or "" if there was none.</summary>
     public string Error { get; private set; } = "";
 
     private long Now => UnixNanoseconds.Of(_time.GetUtcNow());
@@ -36,7 +36,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     /// <summary>Reads until the server ends the log.</summary>
     /// <param name="tryAcceptGap">Called if the log does not have the position any more. False ends the read before its
     /// first line.</param>
-    /// <exception cref="IOException">The connection broke; what had come is handed on.</exception>
+    /// <exception cref="IOException">The connection broke. The lines that had arrived were sent to the
+    /// pipeline.</exception>
     public async Task<ReadOutcome> ReadAsync(
         LogTraits traits, Func<LogGap, bool> tryAcceptGap, CancellationToken cancel)
     {
@@ -197,7 +198,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
             {
                 await SendBatchAsync(connection, isReserved, cancel);
                 if (_machine.Step != ReaderStep.Read || !_lines.HasMore) return;
-                await Task.Yield(); // it has much to say: other containers go first
+                await Task.Yield(); // this log is busy, so let other containers go first
             }
         }
         finally
@@ -218,7 +219,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         {
             do
             {
-                // After a full batch or a doubt, the lines that are left over go first.
+                // After a full batch or a suspected gap, process the buffered lines before reading more.
                 if (!_lines.HasMore && connection.WaitToReadAsync().IsCompleted)
                     Accept(await connection.ReadAsync(_lines.Reserve(readBytes)), connection.Opening);
                 var isSmall = !isReserved || _isQuiet || _lines.BufferedBytes < LogOutput.SmallBatchBytes / 2;
@@ -239,7 +240,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
             throw;
         }
 
-        if (isDrained) _lines.Trim(); // the pipeline may make it wait
+        if (isDrained) _lines.Trim(); // free the buffer, because the send may block
         if (batch is not null) await SendAsync(batch, cancel);
         if (broken is not null) throw broken;
     }
@@ -298,8 +299,9 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         return needsClock ? CommonPeriod.Rest(ClockCheckInterval, _time) : wait;
     }
 
-    /// <summary>Runs a check beside the connection, until that has data again.</summary>
-    /// <returns>What to report if the connection is abandoned.</returns>
+    /// <summary>Checks the log with a separate request. The check is cancelled if the open connection receives
+    /// data.</summary>
+    /// <returns>The error message to report if the connection is abandoned.</returns>
     private async Task<string> CheckAsync(Task data, LogProbe probe, CancellationToken cancel)
     {
         try
@@ -331,8 +333,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         if (_machine.IsHealthy) progress.NoteSuccess();
     }
 
-    /// <summary>While the reader is behind: finds the end of the log, and stores what is known to be unread. It runs
-    /// beside the loop, which may be waiting for its pipeline.</summary>
+    /// <summary>Finds the end of the log while the reader is behind, and records that lines up to there exist. It runs
+    /// concurrently with the read loop, which may be blocked by the pipeline.</summary>
     private async Task<long> MeasureBacklogAsync(LogProbe probe, CancellationToken cancel)
     {
         var sent = output.Sent;

@@ -8,8 +8,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>The container logs that a component has begun to read and not finished. They are stored as positions, so
-/// that a log which disappears while Weir is stopped is reported too. Any thread.</summary>
+/// <summary>Tracks the container logs that a component has started but not finished reading. They are stored as
+/// positions, so that a log which disappears while Weir is stopped is reported too. Thread-safe.</summary>
 /// <seealso href="docs/formats/docker-positions.md"/>
 internal sealed class OpenLogs
 {
@@ -60,7 +60,8 @@ internal sealed class OpenLogs
             if (!_logs.ContainsKey(id)) Store(id, new OpenLog(name, Now, End: 0));
     }
 
-    /// <summary>The log has a line with this timestamp, and the reader may not get that far.</summary>
+    /// <summary>Records that the log has a line with this timestamp, so that a loss can be reported if the line is
+    /// never read.</summary>
     public void NoteLine(string id, long timestamp)
     {
         lock (_gate)
@@ -70,11 +71,11 @@ internal sealed class OpenLogs
         }
     }
 
-    /// <summary>The log was read to its end, or is not wanted any more.</summary>
+    /// <summary>Forgets a log that was read to its end or is no longer selected.</summary>
     public void Close(string id) => Remove(id);
 
-    /// <summary>The container is gone. Reports what may have gone with it. Only the durable position counts, so a line
-    /// that was read and never left a stage is a loss.</summary>
+    /// <summary>Closes the log of a removed container, and reports any lines that may be lost. Only the durable
+    /// position counts, so a line that was read but never left a stage is a loss.</summary>
     /// <param name="isReadToEnd">No further lines are expected, as after a connection that ended normally.</param>
     public async Task CloseGoneAsync(string id, bool isReadToEnd, CancellationToken cancel)
     {
@@ -87,7 +88,7 @@ internal sealed class OpenLogs
         Report(log, gap with { HasKnownLine = log.End > last || isHeldBack, WasReadToEnd = isReadToEnd });
     }
 
-    /// <summary>A part of an open log may be missing.</summary>
+    /// <summary>Reports a time range of an open log in which lines may be missing.</summary>
     public void ReportGap(string id, LogGap gap)
     {
         if (Find(id) is { } log) Report(log, gap with { HasKnownLine = log.End > gap.From && log.End < gap.To });
@@ -136,6 +137,7 @@ internal sealed class OpenLogs
         }
     }
 
-    /// <param name="End">The latest line that was seen unread; 0 if none was.</param>
+    /// <param name="End">The timestamp of the latest line that was seen before it was read, or 0 if there is
+    /// none.</param>
     private sealed record OpenLog(string Name, long OpenedAt, long End);
 }

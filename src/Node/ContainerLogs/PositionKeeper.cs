@@ -6,16 +6,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Looks after the stored positions that no tail uses. It reports logs that disappeared while Weir was
-/// stopped, and limits the positions of removed containers. It has its own loop, so that it never delays a
+/// <summary>Maintains the stored positions that no tail uses. It reports logs that disappeared while Weir was stopped,
+/// and limits the number of positions of removed containers. It has its own loop, so that it never delays a
 /// tail.</summary>
-/// <remarks>A position outlives its container: an engine that was started on another data folder by mistake knows none
-/// of its containers, and their logs would be delivered again when it returns to the right one.</remarks>
-/// <param name="missingMin">Only tests change it.</param>
+/// <remarks>A position outlives its container. An engine that was started on the wrong data folder lists none of its
+/// containers, and their logs would otherwise be delivered again once that is corrected.</remarks>
+/// <param name="missingMin">The minimum number of positions of missing containers that are kept. Only tests change
+/// it.</param>
 internal sealed class PositionKeeper(LogContext context, int missingMin = PositionLimit.MissingMin)
 {
-    /// <summary>Key of the position that tells since when this component has been there; no container has this
-    /// id.</summary>
+    /// <summary>The key of the position that records when this component first ran. No container has this id.</summary>
     public const string WatchedSinceKey = "watched-since";
 
     /// <summary>Key of the position which records that an optional engine has existed.</summary>
@@ -35,8 +35,8 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
     private volatile int _followedMax;
     private bool _hasChecked;
 
-    /// <summary>When the component first ran. Runs of containers that ended before are history. Later ones are read,
-    /// even if Weir was stopped just then.</summary>
+    /// <summary>Returns when the component first ran. Container runs that ended earlier are not read. Later runs are
+    /// read, even if Weir was stopped at the time.</summary>
     public static async Task<DateTimeOffset> ReadWatchedSinceAsync(
         IComponentHost host, ISourcePositions positions, CancellationToken cancel)
     {
@@ -51,7 +51,7 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
         return UnixNanoseconds.ToTime(position.Offset);
     }
 
-    /// <summary>From the loop that starts the tails.</summary>
+    /// <summary>Records which containers have a tail. The loop that starts the tails calls it.</summary>
     public void NoteFollowed(IEnumerable<string> ids)
     {
         _followed = ids.ToHashSet(StringComparer.Ordinal);
@@ -62,7 +62,7 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
         .CreateChild("positions", "loop", $"{context.Host.Id}/positions")
         .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
 
-    /// <returns>False if the server did not answer. Nothing is known to be gone then.</returns>
+    /// <returns>False if the server did not respond. No container is considered gone then.</returns>
     public async Task<bool> TryCheckAsync(CancellationToken cancel)
     {
         try

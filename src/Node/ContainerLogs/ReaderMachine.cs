@@ -3,8 +3,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Decides how one container's log is read, without I/O or a clock. A followed log is a hint, and a finite
-/// read is proof.</summary>
+/// <summary>The state machine that decides how one container's log is read. It has no I/O and no clock. A followed
+/// stream can silently skip lines, so only a read without <c>follow</c> counts as proof.</summary>
 /// <remarks><c>now</c> is our wall clock in Unix nanoseconds, and <c>elapsed</c> is the monotonic clock.</remarks>
 /// <param name="spread">From 0 to 1. It differs between containers, so that their checks do not coincide.</param>
 /// <seealso href="docs/decisions/0089-container-reader.md"/>
@@ -17,10 +17,11 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
     private static readonly TimeSpan SteadyCheckDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>A line that was just written may take this long to arrive.</summary>
+    /// <summary>The longest that a newly written line may take to arrive.</summary>
     private static readonly TimeSpan TransferTimeMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>Servers send the status 200 before they open the log, so it has to stay open this long.</summary>
+    /// <summary>How long a response must stay open to count as a recovery. Servers send status 200 before they open the
+    /// log.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan PollDelayMin = TimeSpan.FromSeconds(1), PollDelayMax = TimeSpan.FromSeconds(10);
@@ -36,16 +37,16 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     private RunLease? _lease;
     private ReaderStep _planned;
     private LogCheck _lastCheck;
-    private long _position; // the latest line that was read, until the connection has shown it
+    private long _position; // the latest timestamp read; 0 once this connection has reached it
     private long _usualPause; // a shorter gap after the position is no evidence of a loss
     private long _provenUntil; // no jump to a line up to this timestamp is examined
     private long _next; // the timestamp of the line in doubt
     private long _readAt;
-    private bool _isTruncated; // it outlasts connections, until the next rotation or run
+    private bool _isTruncated; // lasts across connections, until the next rotation or run
     private bool _isKept; // no better connection was found
     private bool _isFromStart; // nothing was read before this connection
-    private bool _wasDrained; // before this read
-    private bool _hasProgress; // in this read
+    private bool _wasDrained; // the log was drained before this read began
+    private bool _hasProgress; // this read has brought a new line
     private TimeSpan _clockCheckedAt;
     private TimeSpan _silentSince;
     private TimeSpan _steadySince;
@@ -69,10 +70,11 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
     public bool IsHealthy => State is not (ReaderState.Failing or ReaderState.Stalled);
 
-    /// <summary>False while the reader keeps up, so that its lines are parsed only once.</summary>
+    /// <summary>Whether each line must be passed to <see cref="Examine"/>. False while the reader keeps up, so that its
+    /// lines are parsed only once.</summary>
     public bool IsWatching => _position > 0 || _isTruncated || _lag.IsBehind || _lease is not null || _damage.IsEndDue;
 
-    /// <summary>A read begins. It lasts until a connection is closed without a replacement.</summary>
+    /// <summary>Starts a read, which lasts until a connection is closed without a replacement.</summary>
     public void BeginRead()
     {
         runs.BeginRead();
@@ -80,7 +82,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         _hasProgress = false;
     }
 
-    /// <summary>A connection begins, also in place of another one.</summary>
+    /// <summary>Records that a connection was opened, either the first of a read or a replacement.</summary>
     public void NoteOpened(LogOpening opening, LogTraits traits, ContainerPlace place, TimeSpan elapsed)
     {
         if (IsHealthy) State = FirstState;
@@ -131,7 +133,8 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
     public void NoteClockSetBack() => Step = ReaderStep.Rewind;
 
-    /// <summary>Call it before data is used, and now and then while there is none.</summary>
+    /// <summary>Checks whether the clock was set back. Call it before using received data, and periodically while the
+    /// log is silent.</summary>
     /// <returns>False if the clock was set back to before the connection's filter. Servers apply that to new lines
     /// too, and silently leave them out.</returns>
     public bool CheckClock(long now, TimeSpan elapsed)
@@ -146,7 +149,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     }
 
     /// <summary>Examines the next line while <see cref="IsWatching"/>.</summary>
-    /// <param name="next">Its timestamp; 0 if that is unknown.</param>
+    /// <param name="next">The timestamp of the next line, or 0 if it is unknown.</param>
     public Doubt Examine(long next)
     {
         if (next == 0) return Doubt.None;
@@ -157,7 +160,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         return Doubt;
     }
 
-    /// <summary>A line that was not read before.</summary>
+    /// <summary>Records a line that was not read before.</summary>
     public void NoteLine(long timestamp, int bytes)
     {
         _hasProgress = true;
@@ -183,30 +186,33 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         if (!isAccepted) Step = ReaderStep.Retreat;
     }
 
-    /// <summary>Goes on after <see cref="ReaderStep.SearchDamage"/> has found no better connection.</summary>
+    /// <summary>Resumes reading after <see cref="ReaderStep.SearchDamage"/> has found no better connection.</summary>
     public void NoteIntact()
     {
         _damage.Dismiss(Doubt);
         SetDoubt(Doubt.None);
     }
 
-    /// <summary>Goes on after <see cref="Doubt.MayHaveExited"/>.</summary>
+    /// <summary>Renews the lease and resumes reading after <see cref="Doubt.MayHaveExited"/>, because the container is
+    /// still running.</summary>
     public void NoteRunning(long askedAt)
     {
         _lease?.Renew(askedAt + _opening.ServerAhead);
         SetDoubt(Doubt.None);
     }
 
-    /// <summary>Whether a new connection has more to offer. The old one may hold deleted files open.</summary>
-    /// <param name="first">The timestamp of its first line.</param>
+    /// <summary>Whether to switch to a new connection. It must start early enough, because the old one may still have
+    /// deleted files open.</summary>
+    /// <param name="first">The timestamp of the new connection's first line.</param>
     public bool Prefers(long first) => Doubt switch
     {
         Doubt.None => State == ReaderState.Polling || first <= _lag.Last,
         _ => first <= _next,
     };
 
-    /// <summary>Goes on with the old connection, after no better one was found.</summary>
-    /// <param name="first">The first line that the log still has; 0 if it cannot be opened.</param>
+    /// <summary>Continues with the old connection after no better one was found.</summary>
+    /// <param name="first">The timestamp of the first line that the log still has, or 0 if the log cannot be
+    /// opened.</param>
     /// <returns>The range in which lines may be missing; null if there is none.</returns>
     public LogGap? Keep(long first)
     {
@@ -229,7 +235,8 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         return isRoutine ? null : new LogGap(_lag.Last, _provenUntil, GapCause.Unverified);
     }
 
-    /// <summary>The reader begins to wait for data. Waiting for its pipeline is no silence.</summary>
+    /// <summary>Plans the next step when the reader starts to wait for data. Time spent waiting for the pipeline does
+    /// not count as silence.</summary>
     public void NoteWaiting(TimeSpan elapsed)
     {
         if (elapsed - _silentSince > SteadyCheckDelay / 2) _steadySince = elapsed;
@@ -316,7 +323,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     private void PlanCheck(TimeSpan elapsed)
     {
         var silence = elapsed - _silentSince;
-        // Docker finds no tail in a truncated log, so each poll scans it twice. That gets a tenth of the time at most.
+        // Docker cannot tail a truncated log, so each poll scans it twice. Polls use at most a tenth of the time.
         var delay = State == ReaderState.Polling
             ? Clamp(20 * _checkTime, Clamp(silence / 4, PollDelayMin, PollDelayMax), CheckDelayMax)
             : Clamp(silence, _checkDelay, CheckDelayMax);

@@ -11,7 +11,7 @@ internal enum ReaderState : byte
     /// <summary>The server sends lines as they are written. It may skip files, or fall silent.</summary>
     Following,
 
-    /// <summary>The log was truncated, so only finite reads bring its lines.</summary>
+    /// <summary>The log was truncated, so its lines can only be fetched by requests without <c>follow</c>.</summary>
     Polling,
 
     /// <summary>The last connection brought only an error. This one has yet to prove that it works.</summary>
@@ -27,13 +27,13 @@ internal enum ReaderStep : byte
     /// <summary>Sends the lines that have arrived, or waits for more.</summary>
     Read,
 
-    /// <summary>Finds out with a finite read whether the log has unread lines.</summary>
+    /// <summary>Checks with a request without <c>follow</c> whether the log has unread lines.</summary>
     Check,
 
-    /// <summary>Opens another connection, and closes this one if the other one has more.</summary>
+    /// <summary>Opens another connection, and switches to it if it starts early enough.</summary>
     Replace,
 
-    /// <summary>Gives the connection up as broken.</summary>
+    /// <summary>Closes the connection as broken.</summary>
     Abandon,
 
     /// <summary>Looks for damage, and changes to a connection that begins after it.</summary>
@@ -42,7 +42,7 @@ internal enum ReaderStep : byte
     /// <summary>Asks whether the container still runs.</summary>
     RenewLease,
 
-    /// <summary>Reports that the position is gone.</summary>
+    /// <summary>Reports a gap, because the log no longer has the last line that was read.</summary>
     PassGap,
 
     /// <summary>Closes the connection, because the clock was set back. The next one has no filter.</summary>
@@ -101,10 +101,10 @@ internal enum LogCheck : byte
     TimedOut,
 }
 
-/// <summary>How a read of a log has ended.</summary>
+/// <summary>The result of one read of a container's log.</summary>
 internal enum ReadOutcome : byte
 {
-    /// <summary>It brought new lines, so the next one may too.</summary>
+    /// <summary>The read returned new lines, so the next one may too.</summary>
     More,
 
     Nothing,
@@ -112,6 +112,6 @@ internal enum ReadOutcome : byte
     /// <summary>There was no log: the container is gone.</summary>
     Gone,
 
-    /// <summary>It brought nothing new, and an error in its body.</summary>
+    /// <summary>The read returned no new lines, and the response had an error in its body.</summary>
     Failed,
 }

@@ -4,10 +4,12 @@ namespace Weir.Node.ContainerLogs;
 
 /// <summary>How long Podman's follower can be trusted. From 250 ms after its container's exit, it drops lines at
 /// random. So the lines of a backlog count only if the container still ran shortly before they arrived.</summary>
-/// <param name="isResumed">The server first searches the log, which can take longer than that.</param>
+/// <param name="isResumed">Whether the read resumes at a position. The server then searches the log first, which can
+/// take longer than 250 ms.</param>
 internal sealed class RunLease(bool isResumed)
 {
-    /// <summary>Fewer lines a second keep the follower busy for about a millisecond, and cause no request.</summary>
+    /// <summary>The lines per second from which the lease is checked. Fewer keep the follower busy for only about a
+    /// millisecond.</summary>
     private const int BacklogLinesMin = 100;
 
     private const long Duration = UnixNanoseconds.PerSecond / 4;
@@ -30,7 +32,7 @@ internal sealed class RunLease(bool isResumed)
         return true;
     }
 
-    /// <param name="runningAt">The container ran at this time or later.</param>
+    /// <param name="runningAt">A time at or after which the container was known to be running.</param>
     public void Renew(long runningAt)
     {
         _lines = 0;

@@ -1,6 +1,6 @@
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>An engine's state of a container. Times are Unix nanoseconds, and 0 for never.</summary>
+/// <summary>A container's state as the engine reports it. Times are Unix nanoseconds, or 0 for never.</summary>
 internal sealed record InspectedRun(bool IsRunning, long Started, long Finished);
 
 internal enum RunState : byte
@@ -21,7 +21,8 @@ internal enum RunStep : byte
     Inspect,
     Follow,
 
-    /// <summary>Reads again before any inspection, which would wait until a container has removed itself.</summary>
+    /// <summary>Reads the log again without inspecting first. An inspection would block until a container has removed
+    /// itself.</summary>
     Reread,
 
     /// <summary>Reads the log of a stopped container.</summary>
@@ -38,26 +39,26 @@ internal enum RunStep : byte
 
     WaitForStart,
 
-    /// <summary>Reports what may have gone with the container.</summary>
+    /// <summary>Ends the tail of a removed container, and reports any lines that may be lost.</summary>
     End,
 }
 
 /// <summary>The part of <see cref="ReaderMachine"/> that outlasts connections: which runs of a container were read to
 /// their end. A response proves that only for the runs that had started before its request.</summary>
-/// <remarks>Starts are noted from any thread. A pod's tail uses the state, and takes its steps from the pod's status.
-/// </remarks>
+/// <remarks>Any thread may call <see cref="NoteStarted"/>. A pod's tail uses only the state, and derives its steps from
+/// the pod's status.</remarks>
 internal sealed class RunMachine
 {
     private long _announced; // a start that was announced since the last read began
-    private long _awaited; // the start that this read answers
-    private long _coveredUntil; // the last response had all runs that started up to then
+    private long _awaited; // the start that triggered this read
+    private long _coveredUntil; // the last response covered all runs started up to this time
     private RunStep _lastRead = RunStep.Inspect;
 
     public RunState State { get; private set; }
 
     public RunStep Step { get; private set; }
 
-    /// <summary>From the last inspection that found the container.</summary>
+    /// <summary>The result of the last inspection that found the container.</summary>
     public InspectedRun Status { get; private set; } = new(IsRunning: false, 0, 0);
 
     public ReadOutcome Outcome { get; private set; }
@@ -78,8 +79,8 @@ internal sealed class RunMachine
 
     public void NoteStarted(long time) => Volatile.Write(ref _announced, time);
 
-    /// <param name="status">Null: the container is gone.</param>
-    /// <param name="isDue">The last run of the stopped container is wanted, and was not completed before.</param>
+    /// <param name="status">Null if the container is gone.</param>
+    /// <param name="isDue">Whether the stopped container's last run should be read and has not been completed.</param>
     public void NoteInspected(InspectedRun? status, bool isDue)
     {
         var lastRead = _lastRead;
@@ -94,7 +95,7 @@ internal sealed class RunMachine
 
         var isNewRun = status.Started != Status.Started && !Covers(status.Started);
         if (isNewRun && State == RunState.Drained) State = RunState.Unread;
-        // Only a response that was requested after the end of the last run, and had nothing new, has brought all.
+        // A run is complete only if a request after its end has returned nothing new.
         var isConfirmed = lastRead == RunStep.Confirm && status.Finished == Status.Finished;
         var hasRead = lastRead != RunStep.Inspect;
         Status = status;
@@ -136,8 +137,8 @@ internal sealed class RunMachine
         Step = RunStep.WaitForStart;
     }
 
-    /// <summary>A start is answered without an inspection, because a container may remove itself with its log.
-    /// </summary>
+    /// <summary>Follows the log at once if a start was announced, and returns whether one was. It skips the inspection,
+    /// because a container may remove itself and its log.</summary>
     public bool TryAnswerStart()
     {
         var isStarted = Volatile.Read(ref _announced) > 0;
@@ -145,7 +146,8 @@ internal sealed class RunMachine
         return isStarted;
     }
 
-    /// <param name="isBeingRemoved">The engine rejects requests for that reason, so no run can follow.</param>
+    /// <param name="isBeingRemoved">Whether the request failed because the container is being removed, so that no
+    /// further run can follow.</param>
     public void NoteFailed(bool isBeingRemoved)
     {
         if (!isBeingRemoved && State == RunState.Drained) State = RunState.Unread;

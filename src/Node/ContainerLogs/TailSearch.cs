@@ -2,8 +2,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Opens a log at a place. It asks Docker for ever longer tails, so that the engine's work depends on the
-/// backlog and not on the size of the log.</summary>
+/// <summary>Opens a log at a position. It asks Docker for increasingly long tails, so that the engine's work depends on
+/// the backlog and not on the size of the log.</summary>
 internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvider time)
 {
     /// <summary>A tail that begins this long before the place has all unread lines of both streams.</summary>
@@ -17,9 +17,10 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
     private readonly LogTraits _traits = probe.Traits;
     private long _since = probe.GetSince(place);
 
-    /// <param name="isTruncated">Docker never answers a request for a tail then.</param>
+    /// <param name="isTruncated">Whether the log was truncated. Docker never answers a tail request for such a
+    /// log.</param>
     /// <param name="noteQuiet">As in <see cref="LogProbe.FollowAsync"/>.</param>
-    /// <returns>Null: the container is gone.</returns>
+    /// <returns>Null if the container is gone.</returns>
     /// <exception cref="IOException">The log cannot be read now.</exception>
     public async Task<LogConnection?> OpenAsync(bool isTruncated, Action noteQuiet, CancellationToken cancel)
     {
@@ -41,8 +42,8 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
         return connection;
     }
 
-    /// <summary>Opens a second connection, with its first timestamp.</summary>
-    /// <returns>Null if there is none with a line.</returns>
+    /// <summary>Opens a second connection, and reads its first timestamp.</summary>
+    /// <returns>Null if no connection returns a line.</returns>
     public async Task<LogConnection?> TryReopenAsync(bool isTruncated, CancellationToken cancel)
     {
         if (_traits.ScansFromStart && !isTruncated)
@@ -88,14 +89,14 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
 
     private LogRequest CreateRequest(int tail) => new(_since, Follow: !_traits.IsFinite, tail);
 
-    /// <returns>Null if no tail reaches back to the place.</returns>
+    /// <returns>Null if no tail reaches back to the position.</returns>
     private async Task<LogConnection?> SearchAsync(int tail, CancellationToken cancel)
     {
         for (var earliest = long.MaxValue; tail <= LogProbe.TailMax; tail *= LogProbe.TailFactor)
         {
             var connection = await probe.TryPeekAsync(CreateRequest(tail), cancel);
             var first = connection?.FirstTimestamp ?? long.MaxValue;
-            // A longer tail that begins with the same line has all that the filter lets pass.
+            // If a longer tail starts with the same line, the response has all lines that pass the since filter.
             var isReached = first < place.Resume - Overlap || (first == earliest && first <= place.Resume);
             if (isReached || place.IsAfter(first, connection?.BeginsWithStderr == true)) return connection;
             connection?.Dispose();
