@@ -6,15 +6,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Discovery;
 
-/// <summary>Asks name servers for records of any kind, over UDP, and over TCP what does not fit.</summary>
-/// <param name="settings">Read for each name: networks change.</param>
-/// <param name="random">Numbers the questions.</param>
+/// <summary>A DNS client for any record type. It queries over UDP, and repeats the query over TCP if the response is
+/// truncated.</summary>
+/// <param name="settings">Called for each lookup, because the network settings can change.</param>
+/// <param name="random">Generates the query ids.</param>
 public sealed class DnsResolver(Func<ResolverSettings> settings, Random random, TimeProvider time)
 {
-    // Larger answers over UDP would have to be asked for with EDNS; they come over TCP instead.
+    // Larger UDP responses would require EDNS. They are fetched over TCP instead.
     private const int DatagramBytesMax = 4096;
 
-    /// <summary>The records of a name, found as the system's resolver finds names.</summary>
+    /// <summary>Looks up the records of a name, using the search domains as the system's resolver does.</summary>
     /// <returns>Empty when there is no such name.</returns>
     /// <exception cref="ComponentException">No server gave an answer that could be used.</exception>
     public async Task<IReadOnlyList<DnsRecord>> ResolveAsync(string name, DnsType type, CancellationToken cancel)
@@ -80,13 +81,13 @@ public sealed class DnsResolver(Func<ResolverSettings> settings, Random random, 
         IPEndPoint server, ReadOnlyMemory<byte> question, CancellationToken cancel)
     {
         using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-        await socket.ConnectAsync(server, cancel); // from here on, only this server's datagrams come
+        await socket.ConnectAsync(server, cancel); // the socket then receives only this server's datagrams
         await socket.SendAsync(question, cancel);
         var buffer = new byte[DatagramBytesMax];
         while (true)
         {
             var length = await socket.ReceiveAsync(buffer, cancel);
-            // Another number: the late answer to an earlier question.
+            // A different id marks a late response to an earlier query.
             if (length < 2 || !buffer.AsSpan(0, 2).SequenceEqual(question.Span[..2])) continue;
             return DnsMessage.TryReadAnswer(buffer.AsSpan(0, length), question.Span);
         }

@@ -62,8 +62,8 @@ public sealed record DnsTargetsOptions : IValidated
     }
 }
 
-/// <summary><c>discovery.dns</c>: targets that the records of names are, kept current. While a name cannot be looked
-/// up, its last targets stay.</summary>
+/// <summary>Runs <c>discovery.dns</c>: exports a target for each DNS record of the configured names. If a lookup fails,
+/// that name's previous targets are kept.</summary>
 public sealed class DnsTargets(IComponentHost host, DnsResolver resolver) : PolledDiscovery<DnsTargetsOptions>(host)
 {
     private Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>> _known =

@@ -40,11 +40,12 @@ public sealed record FileTargetsOptions : IValidated
     }
 }
 
-/// <summary><c>discovery.file</c>: targets that files list, kept current. While a file cannot be read, its
-/// last targets stay.</summary>
+/// <summary>Runs <c>discovery.file</c>: exports the targets that are listed in files. If a file cannot be read, its
+/// previous targets are kept.</summary>
 public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
 {
-    /// <summary>inotify cannot watch what Weir may not read, so nothing announces a new permission.</summary>
+    /// <summary>How soon a failed read is retried. inotify cannot watch an unreadable path, so no event announces a
+    /// changed permission.</summary>
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(10);
 
     private readonly PathWatch _watch;
@@ -104,18 +105,19 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         if (!TargetGroups.TryRead(file.Text, isYaml, extra, out var targets, out var problem, out warning))
             throw new ComponentException($"{file.Name}: {file.Damage ?? problem}");
         if (file.Damage is not { } damage) return targets;
-        // In a comment such bytes do no harm.
+        // Invalid bytes are an error only in a label. In a comment they do no harm.
         if (targets.SelectMany(target => target).Any(label => $"{label}".Contains('\uFFFD', StringComparison.Ordinal)))
             throw new ComponentException($"{file.Name}: {damage}");
         warning = damage;
         return targets;
     }
 
-    /// <summary>A folder that denies access does not show that its files are gone.</summary>
+    /// <summary>Whether the file is known to be deleted. A permission error does not prove that.</summary>
     private static bool IsDeleted(string file) =>
         !FileFacts.TryRead(file, out _, out var error) && error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
 
-    /// <summary>Lists each file once: in the order of the argument, and those of a pattern by name.</summary>
+    /// <summary>Lists each file once, in the order of the patterns. The matches of one pattern are sorted by
+    /// name.</summary>
     /// <param name="problem">Why a folder cannot be listed, or "". Its last known files are returned then.</param>
     private List<string> Find(IReadOnlyList<string> patterns, out string problem)
     {

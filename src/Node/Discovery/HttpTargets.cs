@@ -37,7 +37,7 @@ public sealed record HttpTargetsOptions : IValidated
     }
 }
 
-/// <summary><c>discovery.http</c>: targets that a server lists, kept current.</summary>
+/// <summary>Runs <c>discovery.http</c>: polls a server and exports the targets that it lists.</summary>
 public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTargetsOptions>(host)
 {
     private const string MediaType = "application/json";
@@ -77,8 +77,8 @@ public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTarge
         }
     }
 
-    /// <returns>The targets, and what was passed over in the answer; "" for nothing.</returns>
-    /// <exception cref="ComponentException">There is no answer that can be used.</exception>
+    /// <returns>The targets, and a warning about ignored parts of the response, or "" if there are none.</returns>
+    /// <exception cref="ComponentException">The request failed, or the response is invalid.</exception>
     internal static async Task<(IReadOnlyList<IReadOnlyDictionary<string, string>> Targets, string Warning)> AskAsync(
         RemoteText server, HttpTargetsOptions options, CancellationToken cancel)
     {
@@ -90,7 +90,7 @@ public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTarge
             : throw new ComponentException($"invalid response: {problem}");
     }
 
-    // As Prometheus does it: an answer may take as long as the interval, which the server is told.
+    // As in Prometheus, the timeout is the refresh interval, which is also sent to the server.
     private static RemoteOptions RequestFor(HttpTargetsOptions options) => new()
     {
         Url = options.Url,

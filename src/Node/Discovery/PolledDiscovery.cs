@@ -3,8 +3,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Discovery;
 
-/// <summary>A component that exports targets. It begins with none: what refers to them can be evaluated at once, and
-/// nothing outside keeps a configuration from being loaded.</summary>
+/// <summary>The base class of discovery components that poll for targets. It exports an empty list first, so that
+/// dependent components can be evaluated at once, and an external failure cannot prevent the configuration from
+/// loading.</summary>
 public abstract class PolledDiscovery<TOptions>(IComponentHost host) : PolledComponent<TOptions>(host), IDiscovery
     where TOptions : class
 {

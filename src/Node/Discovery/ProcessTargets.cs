@@ -62,7 +62,7 @@ public sealed record ProcessLabelsOptions
 }
 
 /// <summary><c>discovery.process</c>: the processes of the host as targets.</summary>
-/// <param name="proc">Where the kernel's process files are.</param>
+/// <param name="proc">The mount point of procfs.</param>
 public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
     : PolledDiscovery<ProcessTargetsOptions>(host)
 {
@@ -118,11 +118,11 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
             $"found {found.Count} processes");
     }
 
-    /// <summary>Gives processes the labels of their containers; containers are targets of their own, too.</summary>
+    /// <summary>Adds the labels of their containers to processes. The containers are exported as targets too.</summary>
     private static List<IReadOnlyDictionary<string, string>> Join(
         List<Dictionary<string, string>> processes, IReadOnlyList<IReadOnlyDictionary<string, string>> others)
     {
-        // As Alloy: of several targets of one container, the last stands for it.
+        // As in Alloy, the last of a container's targets is used.
         var containers = new Dictionary<string, IReadOnlyDictionary<string, string>>(StringComparer.Ordinal);
         var joined = new List<IReadOnlyDictionary<string, string>>(processes.Count + others.Count);
         foreach (var target in others)
@@ -151,8 +151,8 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
         return target.GetValueOrDefault("__meta_docker_container_id", "");
     }
 
-    /// <returns>False when the process has ended, or hides something that is asked for: a thread of the
-    /// kernel has no program.</returns>
+    /// <returns>False if the process has ended, or a requested detail cannot be read. For example, a kernel thread has
+    /// no executable.</returns>
     private bool TryDescribe(KernelFolder process, ProcessLabelsOptions labels, Dictionary<string, string> target)
     {
         if (labels.Exe && !TryAddLink(process, "exe"u8, "__meta_process_exe", target)) return false;

@@ -3,12 +3,12 @@ using System.Net;
 
 namespace Weir.Node.Discovery;
 
-/// <summary>Which name servers to ask, and how: what <c>/etc/resolv.conf</c> says.</summary>
-/// <param name="Servers">In order.</param>
-/// <param name="Search">Domains that names without enough dots are tried in.</param>
-/// <param name="Dots">A name with this many dots is tried as it is first.</param>
-/// <param name="Timeout">For one answer.</param>
-/// <param name="Attempts">How often all servers are asked.</param>
+/// <summary>The DNS resolver settings from <c>/etc/resolv.conf</c>.</summary>
+/// <param name="Servers">The name servers, in the order in which they are queried.</param>
+/// <param name="Search">The search domains that are appended to a relative name.</param>
+/// <param name="Dots">A name with at least this many dots is tried as an absolute name first (<c>ndots</c>).</param>
+/// <param name="Timeout">The timeout of one query.</param>
+/// <param name="Attempts">How many times the list of servers is tried.</param>
 public sealed record ResolverSettings(
     IReadOnlyList<IPEndPoint> Servers, IReadOnlyList<string> Search, int Dots, TimeSpan Timeout, int Attempts)
 {
@@ -16,12 +16,12 @@ public sealed record ResolverSettings(
 
     private const int Port = 53;
 
-    // As the C library bounds them.
+    // The same upper limits as in the C library.
     private const int DotsMax = 15;
     private const int TimeoutMax = 30;
     private const int AttemptsMax = 5;
 
-    /// <summary>What the system says now; this host's own name server where it says nothing.</summary>
+    /// <summary>Reads the system's current settings. If they name no server, the loopback address is used.</summary>
     public static ResolverSettings OfSystem()
     {
         try
@@ -34,7 +34,7 @@ public sealed record ResolverSettings(
         }
     }
 
-    /// <summary>Reads a file's text; what is not understood counts for nothing.</summary>
+    /// <summary>Parses the text of a resolv.conf file, and ignores unknown lines.</summary>
     public static ResolverSettings Parse(string text)
     {
         var servers = new List<IPEndPoint>();
