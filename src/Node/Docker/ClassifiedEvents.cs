@@ -4,19 +4,21 @@ using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.Docker;
 
-/// <summary>Follows an engine's events through an <see cref="ExitClassifier"/>.</summary>
-/// <param name="take">Gets each event, in order. While it waits, the engine does.</param>
+/// <summary>Follows an engine's events, and classifies each container exit with an
+/// <see cref="ExitClassifier"/>.</summary>
+/// <param name="take">Receives each event in order. If it blocks, backpressure reaches the engine.</param>
 internal sealed class ClassifiedEvents(
     DockerEngine engine, Func<ClassifiedEvent, CancellationToken, ValueTask> take, TimeProvider time)
 {
     private const int QueuedMax = 256;
 
-    /// <summary>The signal that explains an exit can lie before the position, as when Compose stops Weir too.</summary>
+    /// <summary>How far before the position events are requested. The signal that explains an exit can precede the
+    /// position, for example when Compose stops Weir too.</summary>
     private static readonly long LookBack = UnixNanoseconds.Of(ExitClassifier.StopWithin);
 
     /// <summary>Reads one stream to its end.</summary>
-    /// <param name="since">Unix nanoseconds. Events up to then were taken before.</param>
-    /// <param name="opened">Called once the engine listens.</param>
+    /// <param name="since">Events up to this time, in Unix nanoseconds, were already processed.</param>
+    /// <param name="opened">Called when the event stream is open.</param>
     public async Task FollowAsync(long since, Action opened, CancellationToken cancel)
     {
         var queue = Channel.CreateBounded<Message>(QueuedMax);
@@ -85,7 +87,7 @@ internal sealed class ClassifiedEvents(
         }
         catch (IOException)
         {
-            return null; // the exit code decides then
+            return null; // the verdict then depends on the exit code alone
         }
     }
 }

@@ -38,11 +38,13 @@ public sealed record InspectedRestartPolicy(string? Name);
 
 public sealed record InspectedLogConfig(string? Type, IDictionary<string, string>? Config = null)
 {
-    /// <summary>Whether a missing position has another cause than size. The journal also removes entries for their age
-    /// and at a reboot, and only an operator shortens a file without a limit. Unknown options prove nothing.</summary>
+    /// <summary>Whether the log has no size limit that could explain a missing position. The journal also removes
+    /// entries by age and at a reboot, and only an operator shortens an unlimited file. False if the driver's options
+    /// are unknown.</summary>
     internal bool HasNoSizeLimit => Type == "journald" || (Type == "json-file" && Config is not null && !Rotates);
 
-    /// <summary>Whether the engine moves on to new files. Docker reads other drivers from a rotating cache.</summary>
+    /// <summary>Whether the engine rotates the log files. For other drivers, Docker serves logs from a rotating
+    /// cache.</summary>
     internal bool Rotates =>
         Type == "json-file" ? Config?.ContainsKey("max-size") == true : Type is not (null or "journald" or "k8s-file");
 
@@ -57,7 +59,7 @@ public sealed record InspectedLogConfig(string? Type, IDictionary<string, string
     /// <returns>The size at which a file is rotated; 0 if none is.</returns>
     internal long GetFileBytes()
     {
-        const long DefaultBytes = 20_000_000; // of the local driver and of the cache
+        const long DefaultBytes = 20_000_000; // the default of the local driver and of the cache
         if (!Rotates) return 0;
         var option = Type is "json-file" or "local" ? "max-size" : "cache-max-size";
         if (Config is null || !Config.TryGetValue(option, out var text) || text is null) return DefaultBytes;

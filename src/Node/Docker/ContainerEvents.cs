@@ -12,7 +12,7 @@ namespace Weir.Node.Docker;
 
 /// <summary>Writes a line when a container exits, runs out of memory, restarts or changes health. It has its own event
 /// stream and position, so that backpressure on events never delays the start of a tail.</summary>
-/// <param name="report">As in <see cref="EngineEventFeed"/>.</param>
+/// <param name="report">Called with null when the event stream works, and with the error when it fails.</param>
 /// <seealso href="docs/formats/docker-positions.md"/>
 internal sealed class ContainerEvents(TailContext context, Action<IOException?> report)
 {
@@ -78,7 +78,7 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
         }
     }
 
-    /// <param name="stored">The text of <see cref="ContainerStates"/>.</param>
+    /// <param name="stored">The serialised <see cref="ContainerStates"/> from the stored position.</param>
     private async Task WriteAsync(string stored, ChannelReader<Queued> queue, CancellationToken cancel)
     {
         var states = new ContainerStates(stored);
@@ -135,12 +135,12 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
     private static string FormatField(ExitVerdict verdict) => verdict switch
     {
         ExitVerdict.Intended => " verdict=intended",
-        ExitVerdict.Finished => "", // the code 0 says it, so this line stays as it was released
+        ExitVerdict.Finished => "", // exit_code=0 is enough, and keeps the line's format stable
         ExitVerdict.OutOfMemory => " verdict=out_of_memory",
         _ => " verdict=crashed",
     };
 
-    /// <param name="Offset">The position after this event.</param>
+    /// <param name="Offset">The position to store after this event.</param>
     private sealed record Queued(
         string Id, string Action, string? Result, byte[][] Lines, long Time, long Offset, Deadline Deadline);
 }

@@ -5,7 +5,8 @@ namespace Weir.Node.Docker;
 /// <seealso href="docs/formats/docker-positions.md"/>
 internal sealed class ContainerStates(string stored)
 {
-    /// <summary>Beyond it, the oldest change is forgotten. The stored text then has at most 23 KiB.</summary>
+    /// <summary>Beyond this many containers, the oldest state is evicted. The stored text then has at most 23
+    /// KiB.</summary>
     private const int ContainersMax = 1024;
 
     private const int ShortIdLength = 12;
@@ -22,7 +23,7 @@ internal sealed class ContainerStates(string stored)
     public bool NoteHealth(string id, string result)
     {
         var state = $"{Shorten(id)}={result}";
-        // A check can end after its container.
+        // A health check can finish after its container has exited.
         if (_states.Contains(state) || _states.Contains(Shorten(id))) return false;
         Replace(Shorten(id), state);
         return true;
@@ -39,7 +40,7 @@ internal sealed class ContainerStates(string stored)
         var former = _states.Find(one => one == id || one.StartsWith(prefix, StringComparison.Ordinal));
         if (former is not null) _states.Remove(former);
         if (state is not null) _states.Add(state);
-        // Exits go first: most are of containers that were removed long ago.
+        // Exits are evicted first, because most belong to containers that were removed long ago.
         if (_states.Count > ContainersMax) _states.RemoveAt(Math.Max(0, _states.FindIndex(one => !one.Contains('='))));
         return former;
     }

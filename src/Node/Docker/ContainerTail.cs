@@ -12,11 +12,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
 
-/// <summary>What all tails of one <c>loki.source.docker</c> share.</summary>
-/// <param name="Receivers">Read once a batch.</param>
-/// <param name="WatchedSince">Containers that ended before and were never read are left alone: Weir was not there yet.
-/// </param>
-/// <param name="Legacy">Where another agent left off; null: there was none.</param>
+/// <summary>The state and services that all tails of one <c>loki.source.docker</c> share.</summary>
+/// <param name="Receivers">Returns the current receivers. It is called once for each batch.</param>
+/// <param name="WatchedSince">When the component first ran. Containers that stopped earlier and have no position are
+/// not read.</param>
+/// <param name="Legacy">The positions of Promtail or Alloy to resume from, or null if there are none.</param>
 internal sealed record TailContext(
     IComponentHost Host, DockerEngine Engine, ISourcePositions Positions, DockerMetrics Metrics,
     Func<IReadOnlyList<ILogsReceiver>> Receivers, DateTimeOffset WatchedSince, string OwnId,
@@ -36,7 +36,8 @@ internal sealed record TailContext(
     /// <summary>When this run of the component began, by the present clock.</summary>
     internal DateTimeOffset StartedAt => Host.Time.GetUtcNow() - Host.Time.GetElapsedTime(_startedAt);
 
-    /// <summary>Whether a container that ended then did so after the component first ran.</summary>
+    /// <summary>Whether a container that stopped at <paramref name="finished"/> stopped after the component first
+    /// ran.</summary>
     internal bool IsWatched(DateTimeOffset finished)
     {
         var now = Host.Time.GetUtcNow();
@@ -58,7 +59,7 @@ internal sealed record TailContext(
     {
         var origin = new LogOrigin(DockerEngine.IsPodman(log) ? LogServer.Podman : LogServer.Docker);
         if (origin.Server == LogServer.Docker && !traits.IsTerminal) return new LogFormat(origin, IsRaw: false);
-        // Asked now that the log is open: no run in it is later than the one that the engine names.
+        // Inspect after opening the log, so that the log has no run later than the one that the engine reports.
         var started = (await Engine.InspectAsync(id, cancel))?.GetStartedAt();
         if (started > DateTimeOffset.UnixEpoch) origin = origin with { Started = UnixNanoseconds.Of(started.Value) };
         return new LogFormat(origin, traits.IsTerminal && !DockerEngine.IsFramed(log));
@@ -74,14 +75,15 @@ internal sealed record TailContext(
         }
         catch (IOException)
         {
-            return false; // a finite read is right in either case
+            return false; // the caller then reads without following, which is always safe
         }
     }
 
     internal override async Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel) =>
         await Engine.InspectAsync(id, cancel) is null;
 
-    /// <summary>Compose gives a container the name of the one that it replaces.</summary>
+    /// <summary>Whether the removed container was Weir's predecessor. Compose gives a new container the name of the one
+    /// that it replaces.</summary>
     internal override async Task<bool> WasWeirAsync(string name, CancellationToken cancel)
     {
         if (OwnId.Length == 0 || !IsMainProcess) return false;
@@ -92,14 +94,13 @@ internal sealed record TailContext(
     internal override void Count(in LineCounts counts) => Metrics.Add(counts);
 }
 
-/// <summary>The actor that reads the log of one container, from its last committed position on, run after
-/// run.</summary>
+/// <summary>Reads the log of one container from its last committed position, across restarts of the
+/// container.</summary>
 /// <remarks>It does the I/O that <see cref="RunMachine"/> asks for.</remarks>
 /// <param name="changed">Called when <see cref="ContainerProgress.Problem"/> has changed.</param>
 internal sealed class ContainerTail(TailContext context, string id, string name, TailTarget target, Action changed)
 {
-    /// <summary>A container that does not run is looked at this often, should its start event have been
-    /// missed.</summary>
+    /// <summary>How often a stopped container is inspected, in case its start event was missed.</summary>
     public static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(250);
@@ -116,7 +117,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
 
     public string Id => id;
 
-    /// <summary>The container is gone for good.</summary>
+    /// <summary>Whether the container has been removed.</summary>
     public bool IsGone { get; private set; }
 
     public TailStatus Status => _progress.Status;
@@ -137,10 +138,10 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
         }
     }
 
-    /// <summary>Looks at once.</summary>
+    /// <summary>Ends the tail's current wait, so that it checks the container immediately.</summary>
     public void Wake() => _wake.Set();
 
-    /// <summary>Whether to end once the container has stopped and its log is read to the end.</summary>
+    /// <summary>Sets whether the tail ends once the container has stopped and its log is read to the end.</summary>
     public void Finish(bool finishing)
     {
         if (_finishing == finishing) return;
@@ -148,7 +149,8 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
         if (finishing) _wake.Set();
     }
 
-    /// <summary>Runs until the container is gone, or finished as asked, or cancelled.</summary>
+    /// <summary>Runs until the container is removed, the tail finishes after <see cref="Finish"/>, or it is
+    /// cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         var log = context.Host.Events.Log;
@@ -221,7 +223,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
             catch (IOException fault)
             {
                 Runs.NoteFailed(IsBeingRemoved(fault));
-                // The log cannot be opened again, so nothing will continue what is held.
+                // The log cannot be opened again, so the held lines will never be continued.
                 if (IsBeingRemoved(fault)) await output.EndAsync(LogEnd.RunEnded, cancel);
                 await RetryAsync(fault, Retries.Delay(++failures), cancel);
             }
@@ -254,7 +256,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
     private async Task ReadAsync(LogReader reader, CancellationToken cancel)
     {
         _progress.State = "following";
-        OpenLog(); // it may be gone before its log opens
+        OpenLog(); // record it first: the container may be removed before its log opens
         var traits = Describe(_details!);
         Runs.NoteRead(await reader.ReadAsync(traits, AcceptGap, cancel), traits);
 
@@ -273,7 +275,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
         Runs.NoteCompleted();
     }
 
-    /// <returns>False if the tail has finished as asked.</returns>
+    /// <returns>False if the tail should end because of <see cref="Finish"/>.</returns>
     private async Task<bool> TryWaitAsync(CancellationToken cancel)
     {
         _progress.State = "waiting";
@@ -329,7 +331,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
     private async Task RetryAsync(IOException fault, TimeSpan delay, CancellationToken cancel)
     {
         var problem = DockerFailures.ClassifyLog(fault, name);
-        // A logging driver that cannot be read (none, syslog, …) will not be able to in a second either.
+        // A logging driver that does not support reading (none, syslog, …) will not recover, so retry rarely.
         var isUnreadable = problem.Kind == DockerFaults.DriverUnreadable;
         var isPermanent = problem.Kind != DockerFaults.LogUnreadable || fault.InnerException is TimeoutException;
         if (_finishing && IsBeingRemoved(fault)) _progress.ClearProblem();

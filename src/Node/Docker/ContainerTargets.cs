@@ -4,18 +4,16 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
-/// <summary>How a container's targets are addressed.</summary>
-/// <param name="Port">Where a container exposes no TCP port.</param>
+/// <summary>The options that determine the <c>__address__</c> of a container's targets.</summary>
+/// <param name="Port">The port to use for a container that exposes no TCP port.</param>
 /// <param name="HostNetworkingHost">The address of containers in the host's network.</param>
-/// <param name="MatchFirstNetwork">Only the first network by name, for containers in several.</param>
+/// <param name="MatchFirstNetwork">Whether a container in several networks gets targets only for the first one by
+/// name.</param>
 public sealed record TargetAddressing(int Port, string HostNetworkingHost, bool MatchFirstNetwork);
 
 /// <summary>Turns the engine's list of containers into discovery targets.</summary>
-/// <remarks>
-/// One target for each network and exposed TCP port of a container; one for each network where it exposes none. Beyond
-/// what
-/// Alloy does, a container without any network has one target too: its log is worth reading.
-/// </remarks>
+/// <remarks>A container gets one target for each network and exposed TCP port, or one for each network if it exposes no
+/// port. Unlike in Alloy, a container without any network also gets a target, so that its log is read.</remarks>
 public sealed class ContainerTargets
 {
     private const string Meta = "__meta_docker_";
@@ -26,7 +24,7 @@ public sealed class ContainerTargets
     private readonly Dictionary<string, NetworkResponse> _networksById = new(StringComparer.Ordinal);
     private readonly Dictionary<string, NetworkResponse> _networksByName = new(StringComparer.Ordinal);
 
-    /// <param name="containers">All that is known: containers may share the network of another one.</param>
+    /// <param name="containers">All known containers, because a container may share the network of another.</param>
     public ContainerTargets(
         TargetAddressing addressing, IEnumerable<ContainerListResponse> containers,
         IEnumerable<NetworkResponse> networks)
@@ -43,7 +41,7 @@ public sealed class ContainerTargets
     /// <summary>The container that Weir runs in; "" for none.</summary>
     internal string OwnId { get; init; } = "";
 
-    /// <returns>Empty for a container without a name: it is about to vanish.</returns>
+    /// <returns>Empty for a container without a name, which is about to be removed.</returns>
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Of(ContainerListResponse container)
     {
         if (container.Names is not { Count: > 0 } names) return [];
@@ -73,8 +71,8 @@ public sealed class ContainerTargets
     public static bool SharesNetwork(ContainerListResponse container) =>
         container.GetNetworkMode().StartsWith(SharedNetworkPrefix, StringComparison.Ordinal);
 
-    /// <summary>A container may use the network of another, which may use that of a third; a cycle ends the
-    /// search.</summary>
+    /// <summary>Lists a container's networks. It may share the network of another container, which may share that of a
+    /// third. The number of hops is limited in case of a cycle.</summary>
     private IEnumerable<KeyValuePair<string, EndpointSettings>> NetworksOf(ContainerListResponse container)
     {
         var owner = container;
@@ -95,7 +93,7 @@ public sealed class ContainerTargets
     private void AddNetwork(Dictionary<string, string> labels, string name, EndpointSettings network)
     {
         labels[Meta + "network_ip"] = network.GetAddress();
-        // A container that does not run yet, or no more, names its network without the id.
+        // A container that is not running has only the network's name, not its id.
         var details = network.NetworkID is { Length: > 0 } id
             ? _networksById.GetValueOrDefault(id) : _networksByName.GetValueOrDefault(name);
         labels[Meta + "network_id"] = details?.ID ?? network.NetworkID ?? "";
@@ -147,7 +145,7 @@ public sealed class ContainerTargets
         Dictionary<string, string> labels, string prefix, IDictionary<string, string>? foreign)
     {
         if (foreign is null) return;
-        // In order: of two names that are sanitised to the same one, the same one wins every time.
+        // Sorted, so that the result is deterministic when two names are sanitised to the same label.
         foreach (var (name, value) in foreign.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             labels[prefix + ForeignNames.Sanitise(name)] = value;
     }

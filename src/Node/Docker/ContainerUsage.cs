@@ -15,7 +15,8 @@ internal sealed record UsedMemory(
     [property: JsonPropertyName("usage")] long Bytes,
     [property: JsonPropertyName("stats")] Dictionary<string, double>? Parts)
 {
-    /// <summary>Without the cache that the kernel can drop, as in <c>docker stats</c>.</summary>
+    /// <summary>Returns the memory usage without the cache that the kernel can drop, as <c>docker stats</c>
+    /// does.</summary>
     public long GetWorkingSet() => Math.Max(0, Bytes - (long)(
         Parts?.GetValueOrDefault("total_inactive_file", Parts.GetValueOrDefault("inactive_file")) ?? 0));
 }

@@ -3,19 +3,13 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
-/// <summary>Which containers are targets, and until when. Decisions only; not for use from two threads at
-/// once.</summary>
-/// <remarks>
-/// Alloy removes a container at the first listing in which it no longer runs, so one that lived between two listings is
-/// never seen. Here a container is a target from its creation, so that whoever reads its log is ready when it starts,
-/// and for
-/// <see cref="StoppedHold"/> after its end, removed or not: longer than the way from here to the reader of its log
-/// takes,
-/// whatever is exported in between. A reader that has begun goes on to the end of the log by itself. Containers that
-/// had
-/// stopped before discovery began are targets for the same while, so that what they logged unseen can be fetched.
-/// Whenever a container does not run, its targets have the mark of <see cref="StoppedTargets"/>.
-/// </remarks>
+/// <summary>Decides which containers are targets, and until when. It does no I/O, and is not thread-safe.</summary>
+/// <remarks>Alloy removes a container at the first listing in which it is not running, so it never sees one that lived
+/// between two listings. Here, a container is a target from its creation, so that the log reader is ready when it
+/// starts. It stays a target for <see cref="StoppedHold"/> after it stops, even if it is removed. That is longer than a
+/// target needs to reach the reader, which then reads the log to its end by itself. Containers that stopped before
+/// discovery began are targets for the same time, so that their unread lines can be fetched. The targets of a container
+/// that is not running have the mark of <see cref="StoppedTargets"/>.</remarks>
 public sealed class DiscoveredContainers
 {
     /// <summary>How long a container stays a target after it stopped.</summary>
@@ -29,15 +23,15 @@ public sealed class DiscoveredContainers
     /// <summary>Containers that are targets now.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Targets in the order of the container ids. A new object only when something changed.</summary>
+    /// <summary>The targets, ordered by container id. The list is a new object only after a change.</summary>
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; private set; } = [];
 
-    /// <summary>When <see cref="Refresh"/> of nothing would remove targets; null: not by time alone.</summary>
+    /// <summary>When the next target expires, or null if none is due to expire.</summary>
     public DateTimeOffset? NextExpiry => _known.Values.Min(known => known.Expired ? null : known.Until);
 
-    /// <summary>Takes over what the engine says of some containers, or of all.</summary>
-    /// <param name="asked">The ids that were asked for; null: all. Those that are not among <paramref name="listed"/>
-    /// are gone.</param>
+    /// <summary>Updates the targets from the engine's listing of some or all containers.</summary>
+    /// <param name="asked">The ids that were requested, or null for all. Requested containers that are not in
+    /// <paramref name="listed"/> are gone.</param>
     /// <param name="targetsOf">The targets of a container.</param>
     public void Refresh(
         IReadOnlySet<string>? asked, IReadOnlyList<ContainerListResponse> listed,
@@ -74,7 +68,7 @@ public sealed class DiscoveredContainers
         if (changed) CollectTargets();
     }
 
-    /// <summary>Removes the targets whose time is over.</summary>
+    /// <summary>Removes the targets that have expired.</summary>
     public void Expire(DateTimeOffset now) => Refresh(new HashSet<string>(), [], _ => [], now);
 
     /// <summary>A stopped container has started. It is a target again, even if no listing finds it running.</summary>
@@ -87,10 +81,11 @@ public sealed class DiscoveredContainers
         CollectTargets();
     }
 
-    /// <summary>Lists the stopped containers that are no targets any more.</summary>
+    /// <summary>Lists the stopped containers whose targets have expired.</summary>
     internal IEnumerable<string> ListExpired() => _known.Where(pair => pair.Value.Expired).Select(pair => pair.Key);
 
-    /// <summary>Takes over when the last run of such a container ended, in case its start was missed.</summary>
+    /// <summary>Records when a stopped container's last run ended. If that reveals a missed start, the container
+    /// becomes a target again.</summary>
     internal void NoteFinished(string id, DateTimeOffset finished, DateTimeOffset now)
     {
         if (finished > _known.GetValueOrDefault(id)?.Until - StoppedHold) NoteStarted(id, now);
@@ -100,7 +95,8 @@ public sealed class DiscoveredContainers
     internal IEnumerable<string> ListWithoutPorts() =>
         _known.Where(pair => pair.Value.LacksPorts && !pair.Value.Expired).Select(pair => pair.Key);
 
-    /// <summary>Lets the rules that choose by port keep such a container, so that its log is read.</summary>
+    /// <summary>Adds the inspected ports to a stopped container's targets, so that relabel rules that select by port
+    /// keep it and its log is read.</summary>
     /// <param name="details">Null if it could not be inspected.</param>
     internal void AddPorts(string id, ContainerDetails? details)
     {
@@ -129,7 +125,7 @@ public sealed class DiscoveredContainers
         var before = _known.GetValueOrDefault(container.ID);
         if (!container.IsRunning() && before is { Ran: true })
         {
-            // Its labels stay as they were while it ran: without its addresses it would look like another target.
+            // Keep the labels from when it ran. Without its addresses, it would look like a different target.
             return before.TryStop(now);
         }
 
@@ -163,10 +159,10 @@ public sealed class DiscoveredContainers
 
         public bool LacksPorts { get; set; }
 
-        /// <summary>It runs or has run.</summary>
+        /// <summary>Whether the container is running or has ever run.</summary>
         public required bool Ran { get; init; }
 
-        /// <summary>When it stops being a target; null: as long as it runs.</summary>
+        /// <summary>When the container stops being a target. Null while it is running.</summary>
         public DateTimeOffset? Until { get; set; }
 
         public bool Expired { get; set; }
@@ -175,7 +171,7 @@ public sealed class DiscoveredContainers
 
         public bool IsRunning => Until is null;
 
-        /// <returns>False if it did not run.</returns>
+        /// <returns>False if the container was not running.</returns>
         public bool TryStop(DateTimeOffset now)
         {
             if (!IsRunning) return false;

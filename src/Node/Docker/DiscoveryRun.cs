@@ -9,19 +9,21 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
-/// <summary>What the admin endpoint shows.</summary>
-/// <param name="Host">The engine.</param>
-/// <param name="Containers">Containers that are targets.</param>
-/// <param name="EventsFollowed">New containers are known at once; otherwise at the next listing.</param>
+/// <summary>The status of <c>discovery.docker</c> in the admin API.</summary>
+/// <param name="Host">The address of the engine.</param>
+/// <param name="Containers">The number of containers that are targets.</param>
+/// <param name="EventsFollowed">Whether the event stream works, so that new containers are found at once instead of at
+/// the next listing.</param>
 public sealed record DiscoveryStatus(string Host, int Containers, bool EventsFollowed);
 
-/// <summary>Discovery with one set of arguments.</summary>
+/// <summary>Runs <c>discovery.docker</c> with one set of arguments.</summary>
 internal sealed class DiscoveryRun
 {
-    /// <summary>Changed containers that wait to be asked about; a full queue makes the event stream wait.</summary>
+    /// <summary>The capacity of the queue of changed containers. A full queue blocks the event stream.</summary>
     private const int ChangesMax = 1024;
 
-    /// <summary>More changed containers than this are asked for by listing all.</summary>
+    /// <summary>If more containers than this have changed, all containers are listed instead of filtering by
+    /// id.</summary>
     private const int AskedMax = 64;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -50,7 +52,7 @@ internal sealed class DiscoveryRun
     {
         (_host, _options, _engine) = (host, options, engine);
         _targetLog = new TargetLog(host.Events.Log, host.Id);
-        // The same engine: its targets are still good.
+        // If the engine and the filters are unchanged, the previous targets are still valid.
         var same = before is not null && before._options.SameTargets(options);
         _containers = same ? before!._containers : new DiscoveredContainers();
         _exported = same ? before!._exported : null;
@@ -61,7 +63,7 @@ internal sealed class DiscoveryRun
 
     public DiscoveryStatus Status => new(new DisplayUrl(_options.Host).ToString(), _containers.Count, _eventsFollowed);
 
-    /// <summary>Nobody named this engine, and it has never answered.</summary>
+    /// <summary>Whether the engine was detected rather than configured, and has never responded.</summary>
     public bool IsOptional { get; set; }
 
     /// <inheritdoc cref="ContainerTargets.OwnId"/>
@@ -123,7 +125,8 @@ internal sealed class DiscoveryRun
             catch (Exception failure) when (failure is IOException or OperationCanceledException)
             {
                 cancel.ThrowIfCancellationRequested();
-                _containers.NoteStarted(id, _host.Time.GetUtcNow()); // the reader of its log finds out
+                // keep it as a target, and let its log reader check
+                _containers.NoteStarted(id, _host.Time.GetUtcNow());
             }
 
             _containers.AddPorts(id, details);
@@ -139,7 +142,7 @@ internal sealed class DiscoveryRun
         try
         {
             var filters = new Dictionary<string, IReadOnlyList<string>>(_filters, StringComparer.Ordinal);
-            // An id filter of the user's own would be widened by ours; then the whole (short) list is asked for.
+            // Adding ids would widen the user's own id filter. In that case, request the whole list, which is short.
             if (!all && filters.TryAdd("id", [.. asked])) await TakeAsync(asked, filters, cancel);
             else await TakeAsync(null, _filters, cancel);
             (_listFault, IsOptional) = (null, false);
@@ -169,7 +172,8 @@ internal sealed class DiscoveryRun
         _containers.Refresh(asked, listed, targets.Of, _host.Time.GetUtcNow());
     }
 
-    /// <summary>Networks only add labels, so a proxy that blocks them costs no target.</summary>
+    /// <summary>Lists the networks, or none if a proxy denies the request. Networks only add labels, so no target is
+    /// lost.</summary>
     private async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
     {
         try
@@ -190,7 +194,7 @@ internal sealed class DiscoveryRun
     {
         _targetLog.NoteFound(_containers.Targets.Select(TargetLog.GetName));
         if (ReferenceEquals(_exported, _containers.Targets)) return;
-        if (_exported is null && _listFault is not null) return; // not listed yet, which is not empty
+        if (_exported is null && _listFault is not null) return; // an unknown list is not an empty one
         _exported = _containers.Targets;
         _host.Export(new DockerDiscoveryExports(_exported));
         _host.NoteListed();
@@ -207,7 +211,7 @@ internal sealed class DiscoveryRun
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            // Time is up.
+            // The wait has timed out.
         }
     }
 

@@ -4,7 +4,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Docker;
 
-/// <summary>What Weir reads out of the models of Docker.DotNet. An engine may leave out any of their parts.</summary>
+/// <summary>Reads values from the models of Docker.DotNet. An engine may omit any of their fields.</summary>
 internal static class DockerAnswers
 {
     /// <summary>Paused and restarting containers count as running, as in <c>docker ps</c>.</summary>
@@ -22,25 +22,26 @@ internal static class DockerAnswers
     public static string GetNetworkMode(this ContainerListResponse container) =>
         container.HostConfig?.NetworkMode ?? "";
 
-    /// <returns>That of version 4 where there are both; "" for none.</returns>
+    /// <returns>The IPv4 address, or else the IPv6 address, or "" if there is neither.</returns>
     public static string GetAddress(this EndpointSettings network) =>
         network.IPAddress is { Length: > 0 } address ? address : network.GlobalIPv6Address ?? "";
 
     /// <summary>A time with a zone offset is parsed as local time.</summary>
     public static DateTimeOffset ToMoment(this DateTime time) => new(time.ToUniversalTime());
 
-    /// <returns>The year 1 when it never ran.</returns>
+    /// <returns>The year 1 if the container has never run.</returns>
     public static DateTimeOffset GetStartedAt(this ContainerDetails container) =>
         ReadTime(container.State?.StartedAt);
 
-    /// <returns>The year 1 when it never ended.</returns>
+    /// <returns>The year 1 if the container has never stopped.</returns>
     public static DateTimeOffset GetFinishedAt(this ContainerDetails container) =>
         ReadTime(container.State?.FinishedAt);
 
     public static bool HasRestartPolicy(this ContainerDetails container) =>
         container.HostConfig?.RestartPolicy?.Name is not (null or "" or "no");
 
-    /// <returns>Why its last start has failed, without the prefixes of containerd and runc; "" if it has not.</returns>
+    /// <returns>Why the container's last start failed, without the prefixes of containerd and runc, or "" if it did not
+    /// fail.</returns>
     public static string GetStartError(this ContainerDetails? container)
     {
         const string Suffix = ": unknown"; // containerd's class of the error
@@ -53,7 +54,7 @@ internal static class DockerAnswers
     {
         { Type: "container", Actor.ID: { } id } => id,
         { Actor.Attributes: { } attributes } when attributes.TryGetValue("container", out var id) => id ?? "",
-        // Podman has it the other way round: the container acts, and the network is an attribute.
+        // In Podman's network events, the actor is the container, and the network is an attribute.
         { Actor: { ID: { } id, Attributes: { } attributes } } when attributes.ContainsKey("network") => id,
         _ => "",
     };
@@ -65,7 +66,7 @@ internal static class DockerAnswers
     public static long? GetTimeMs(this Message change) =>
         change.TimeNano > 0 ? change.TimeNano / UnixNanoseconds.PerMillisecond : null;
 
-    /// <returns>"" if the event has none.</returns>
+    /// <returns>The exit code as text, or "" if the event has none.</returns>
     public static string GetExitCode(this Message exit) =>
         exit.FindAttribute("exitCode") ?? exit.FindAttribute("containerExitCode") ?? "";
 

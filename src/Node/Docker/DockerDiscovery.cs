@@ -3,12 +3,12 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
 
-/// <summary><c>discovery.docker</c>: the containers of an engine as targets, current within milliseconds.</summary>
-/// <remarks>
-/// The engine's events say which containers to ask about; all are listed when the event stream opens and every
-/// <c>refresh_interval</c>. While the engine does not answer, the last targets are kept and the health says why.
-/// See <see cref="DiscoveredContainers"/> for the time a container is a target.
-/// </remarks>
+/// <summary>Runs <c>discovery.docker</c>: exports an engine's containers as targets, and updates them within
+/// milliseconds of a change.</summary>
+/// <remarks>The engine's events determine which containers are queried. All containers are listed when the event stream
+/// opens, and every <c>refresh_interval</c>. While the engine is unreachable, the last targets are kept and the
+/// component's health shows the error. <see cref="DiscoveredContainers"/> decides how long a container is a
+/// target.</remarks>
 /// <param name="open">Opens the engine that the options name.</param>
 public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOptions, DockerEngine> open)
     : Component<DockerDiscoveryOptions>(host), IDiscovery
@@ -16,10 +16,12 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
     private volatile DiscoveryRun? _running;
     private readonly RunningArguments<DockerDiscoveryOptions> _arguments = new();
 
-    /// <summary>Whether the built-in configuration found the engine's socket, and nobody named it.</summary>
+    /// <summary>Returns whether the built-in configuration detected the engine's socket, rather than the user
+    /// configuring it.</summary>
     internal Func<bool> IsDefault { get; init; } = () => false;
 
-    /// <summary>Null without a storage that could remember the engine.</summary>
+    /// <summary>Implements <c>optional = true</c>. Null if there is no storage to record that the engine has
+    /// existed.</summary>
     internal OptionalEngine? Optional { get; init; }
 
     /// <summary>The engine is optional, and this host has never had it.</summary>
@@ -33,10 +35,10 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
     public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync(
         async (options, either) =>
         {
-            if (LacksEngine) Host.NoteListed(); // no engine means no containers, so nobody has to wait for a list
+            if (LacksEngine) Host.NoteListed(); // no engine means no containers, so the empty list is complete
             if (options.Optional && Optional is not null) await Optional.WaitAsync(options.Host, either);
             using var engine = open(options);
-            // The targets of the one before stay until the first listing.
+            // The previous run's targets stay until the first listing.
             var running = new DiscoveryRun(Host, options, engine, _running)
             {
                 IsOptional = IsDefault(),
@@ -49,7 +51,7 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(DockerDiscoveryOptions options, CancellationToken cancel)
     {
-        // Until the first list there is nothing: what refers to the targets can be evaluated at once.
+        // Export no targets until the first listing, so that dependent components can be evaluated at once.
         if (_running is null) Host.Export(new DockerDiscoveryExports([]));
         return _arguments.ReplaceAsync(options, goesOn: false);
     }

@@ -42,7 +42,7 @@ public sealed record DockerDiscoveryOptions : IValidated
     [Block("filter")]
     public IReadOnlyList<DockerFilter> Filters { get; init; } = [];
 
-    /// <summary>How to speak to an engine at a network address.</summary>
+    /// <summary>How to connect to an engine at a network address.</summary>
     [Inline]
     public HttpClientOptions Http { get; init; } = new();
 

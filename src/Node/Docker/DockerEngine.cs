@@ -17,25 +17,28 @@ internal enum EngineKind : byte
 {
     Docker,
 
-    /// <summary>It reports a damaged log. Versions 27.2 and 27.3 do too, but have the API version of 27.4.</summary>
+    /// <summary>A Docker version that reports a damaged log as an error. Versions 27.2 and 27.3 do too, but have the
+    /// API version of 27.4.</summary>
     DockerBefore27,
 
-    /// <summary>It follows a log through inotify, and misses what happens at the start and at the end.</summary>
+    /// <summary>A Docker version that follows a log through inotify. It can miss a rotation at the start of a read, and
+    /// the last lines of a run.</summary>
     DockerBefore23,
 
     Podman,
 }
 
 /// <summary>The requests to a Docker engine, with Docker.DotNet's models and the caller's HTTP client.</summary>
-/// <remarks>Every failure is a <see cref="DockerException"/>; a container that does not exist is null.</remarks>
-/// <param name="http">Owned; its base address is the engine.</param>
+/// <remarks>Every failure is a <see cref="DockerException"/>. Requests for a missing container return null.</remarks>
+/// <param name="http">A client whose base address is the engine. This object disposes of it.</param>
 /// <seealso href="docs/decisions/0032-docker-client.md"/>
 public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposable
 {
-    /// <summary>The longest answer that is read whole: some 20,000 containers with fifty labels each.</summary>
+    /// <summary>The largest response that is buffered. It is enough for about 20,000 containers with fifty labels
+    /// each.</summary>
     public const int AnswerBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>A request that is no stream must be answered within this.</summary>
+    /// <summary>The timeout for requests that are not streams.</summary>
     public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
     private const string PodmanRoute = "v4.0.0/libpod/";
@@ -51,15 +54,16 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     private readonly EngineTransport _transport = new(http);
     private volatile EngineKind _kind;
 
-    /// <summary>As of its last response that was no stream.</summary>
+    /// <summary>The kind of engine, as detected from its last response that was not a stream.</summary>
     internal EngineKind Kind => _kind;
 
-    /// <summary>Owned. Follows logs on paced connections, which events and other requests never share.</summary>
+    /// <summary>The client for followed logs. Its connections are paced, so events and other requests never share them.
+    /// This object disposes of it.</summary>
     private HttpClient? Following { get; init; }
 
-    /// <summary>Opens an engine.</summary>
-    /// <param name="options">Count for a network address; a unix socket knows no users and no certificates.</param>
-    /// <exception cref="Routing.Components.ComponentException">No such kind of address, or a certificate that cannot be
+    /// <summary>Creates a client for the engine at <paramref name="host"/>.</summary>
+    /// <param name="options">The authentication and TLS settings. They are ignored for a Unix socket.</param>
+    /// <exception cref="Routing.Components.ComponentException">The address is invalid, or a certificate cannot be
     /// read.</exception>
     public static DockerEngine Connect(string host, HttpClientOptions options, TimeProvider time)
     {
@@ -69,18 +73,18 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         return new DockerEngine(CreateClient(at, options, time, tick: null), time) { Following = following };
     }
 
-    /// <param name="all">Also those that do not run.</param>
-    /// <param name="filters">As the API takes them: every name must match, by any of its values.</param>
+    /// <param name="all">Whether to include containers that are not running.</param>
+    /// <param name="filters">Docker API filters. Every filter must match, with any of its values.</param>
     public Task<IReadOnlyList<ContainerListResponse>> ListContainersAsync(
         bool all, IReadOnlyDictionary<string, IReadOnlyList<string>> filters, CancellationToken cancel) =>
         ListAsync($"all={(all ? 1 : 0)}{(filters.Count > 0 ? $"&{FormatFilters(filters)}" : "")}", cancel);
 
-    /// <summary>Lists the running containers with the size of their layers: the engine walks through all of their
-    /// files.</summary>
+    /// <summary>Lists the running containers with the size of their layers. This is expensive, because the engine walks
+    /// all their files.</summary>
     public Task<IReadOnlyList<ContainerListResponse>> ListSizesAsync(CancellationToken cancel) =>
         ListAsync("size=1", cancel);
 
-    /// <returns>Empty where the request is not known: networks only add labels.</returns>
+    /// <returns>Empty if the server answers 404. That is harmless, because networks only add labels.</returns>
     public async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
     {
         var listed = await FindAsync(AskAsync("networks", EngineJson.Default.NetworkResponseArray, cancel));
@@ -90,19 +94,20 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     public async Task<EngineInfo> ReadInfoAsync(CancellationToken cancel) =>
         await FindAsync(AskAsync("info", EngineJson.Default.EngineInfo, cancel)) ?? new();
 
-    /// <returns>Null: there is no such container (any more).</returns>
+    /// <returns>Null if the container does not exist.</returns>
     public Task<ContainerDetails?> InspectAsync(string id, CancellationToken cancel) => FindContainerAsync(
         AskAsync($"containers/{Uri.EscapeDataString(id)}/json", EngineJson.Default.ContainerDetails, cancel));
 
-    /// <summary>Without <c>one-shot</c>, the engine waits a second for another sample.</summary>
+    /// <summary>Reads a container's CPU and memory usage. Without <c>one-shot</c>, the engine would wait a second for
+    /// another sample.</summary>
     internal Task<ContainerUsage?> ReadUsageAsync(string id, CancellationToken cancel) => FindAsync(AskAsync(
         $"containers/{Uri.EscapeDataString(id)}/stats?stream=false&one-shot=true", EngineJson.Default.ContainerUsage,
         cancel));
 
-    /// <summary>Follows what happens to containers and their networks, from now on, until the engine ends it.</summary>
-    /// <param name="opened">Called once the engine listens: what happens from then on is reported.</param>
-    /// <param name="take">Gets each event. While it waits, the engine does.</param>
-    /// <param name="actions">Selects these events of containers instead.</param>
+    /// <summary>Streams the events of containers and their networks until the engine closes the stream.</summary>
+    /// <param name="opened">Called when the stream is open. All events from then on are reported.</param>
+    /// <param name="take">Receives each event. If it blocks, backpressure reaches the engine.</param>
+    /// <param name="actions">The container events to request instead of the default set.</param>
     /// <param name="since">Unix nanoseconds. The engine first replays the events that it has from then on.</param>
     public async Task FollowEventsAsync(
         Action opened, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel,
@@ -122,12 +127,12 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         }
     }
 
-    /// <returns>The caller disposes it; null: there is no such container (any more).</returns>
+    /// <returns>The response, which the caller disposes, or null if the container does not exist.</returns>
     internal Task<HttpResponseMessage?> OpenLogAsync(string id, LogRequest request, CancellationToken cancel) =>
         FindContainerAsync(GetLogAsync("", id, request, cancel));
 
-    /// <summary>Podman's own route has frames for a terminal too. Without them, the timestamp before each piece of a
-    /// long line cannot be told from text.</summary>
+    /// <summary>Opens a log through Podman's own API, which uses frames for a terminal too. Without frames, the
+    /// timestamp before each piece of a long line cannot be distinguished from its text.</summary>
     /// <returns>Null if the request is rejected, as it is by a socket proxy.</returns>
     internal async Task<HttpResponseMessage?> TryOpenFramedLogAsync(
         string id, LogRequest request, CancellationToken cancel)
@@ -158,7 +163,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
 
     private static HttpClient CreateClient(DockerHost at, HttpClientOptions options, TimeProvider time, ReadTick? tick)
     {
-        // No timeout: streams have no end; the other requests are timed here.
+        // The client has no timeout, because streams are endless. AskAsync times the other requests.
         var client = at.SocketPath is null
             ? HttpClients.Create(options, time, pings: false, tick)
             : new HttpClient(new SocketsHttpHandler
@@ -226,11 +231,12 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         }
     }
 
-    /// <summary>Only the engine can say that a container is gone: the 404 of a proxy is a failure.</summary>
+    /// <summary>Returns null only if the engine itself answers 404. A proxy's 404 does not prove that the container is
+    /// gone, and is a failure.</summary>
     private static Task<T?> FindContainerAsync<T>(Task<T> asking)
         where T : class => FindAsync(asking, needsEngine: true);
 
-    /// <returns>Null: the answer was 404.</returns>
+    /// <returns>Null if the response was 404.</returns>
     private static async Task<T?> FindAsync<T>(Task<T> asking, bool needsEngine = false)
         where T : class
     {

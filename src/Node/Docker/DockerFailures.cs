@@ -17,7 +17,8 @@ internal static class DockerFailures
             _ => DockerFaults.RequestFailed,
         }).Create(new DisplayUrl(host).ToString()).With("error", failure.Message);
 
-    /// <param name="isOptional">Nobody asked for this engine, so a socket that cannot be opened is a note.</param>
+    /// <param name="isOptional">Whether the engine was detected rather than configured. A socket that cannot be opened
+    /// is then only a note.</param>
     public static Fault Classify(IOException failure, string host, bool isOptional) =>
         isOptional && failure is DockerException { SocketFault: { } socket }
             ? socket with { Level = FaultLevel.Note } : Classify(failure, host);

@@ -9,29 +9,30 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Docker;
 
 /// <summary>Where an engine listens: <c>unix://</c>, <c>tcp://</c>, <c>http://</c> or <c>https://</c>.</summary>
-/// <param name="Address">What requests are sent to.</param>
-/// <param name="SocketPath">The unix socket behind it; null for a network address.</param>
+/// <param name="Address">The base URL of requests.</param>
+/// <param name="SocketPath">The path of the Unix socket, or null for a network address.</param>
 public sealed record DockerHost(Uri Address, string? SocketPath)
 {
     private const string UnixScheme = "unix://";
 
-    /// <summary>What can be written as a host.</summary>
+    /// <summary>The hint about valid addresses for error messages.</summary>
     public const string Hint =
         "use unix:///var/run/docker.sock, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT";
 
-    /// <returns>What is wrong with a configured host; null: nothing.</returns>
+    /// <returns>An error message, or null if the address is valid.</returns>
     public static string? ProblemOf(string host) =>
         TryParse(host, secure: false) is null ? $"{new DisplayUrl(host)} is not a valid Docker engine address" : null;
 
-    /// <param name="host">As configured.</param>
-    /// <param name="secure">TLS is configured, which makes <c>tcp://</c> mean HTTPS, as Docker's own clients
-    /// do.</param>
-    /// <exception cref="ComponentException">No such kind of address.</exception>
+    /// <param name="host">The address as it is written in the configuration.</param>
+    /// <param name="secure">Whether TLS is configured. If so, <c>tcp://</c> means HTTPS, as in Docker's own
+    /// clients.</param>
+    /// <exception cref="ComponentException">The address is invalid.</exception>
     public static DockerHost Parse(string host, bool secure) =>
         TryParse(host, secure) ?? throw new ComponentException($"{ProblemOf(host)}: {Hint}");
 
     /// <summary>Opens the unix socket, whatever host and port the request names.</summary>
-    /// <exception cref="IOException">It cannot be opened; the message says what to do.</exception>
+    /// <exception cref="IOException">The socket cannot be opened. For a known cause, the message includes the
+    /// remedy.</exception>
     /// <param name="tick">Paces the connection; null if it is not paced.</param>
     internal async ValueTask<Stream> OpenSocketAsync(ReadTick? tick, CancellationToken cancel)
     {
@@ -54,12 +55,13 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         }
     }
 
-    /// <summary>A denial names the socket's group, which is not <c>docker</c> for every engine.</summary>
+    /// <summary>Creates the fault for a socket error. If access is denied, it names the socket's group, which is not
+    /// <c>docker</c> for every engine.</summary>
     internal static Fault CreateFault(FaultKind kind, string socket)
     {
         var fault = OwnInstallation.Fit(kind.Create(socket));
         var file = kind == DockerFaults.SocketDenied ? FileOwnership.Find(socket) : null;
-        // The group root opens far more than the socket, so nobody is told to join it.
+        // The root group grants far more than the socket, so never suggest joining it.
         if (file is null or { Group: 0 }) return fault;
         var groups = new UserNames("/etc/group");
         groups.Refresh();
@@ -68,7 +70,7 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
 
     internal static FaultKind? Classify(SocketException fault) => fault.SocketErrorCode switch
     {
-        // What the framework makes of a path that is not there.
+        // .NET reports a missing socket path with this error.
         SocketError.AddressNotAvailable => DockerFaults.SocketMissing,
         SocketError.AccessDenied => DockerFaults.SocketDenied,
         SocketError.ConnectionRefused => DockerFaults.NotRunning,
@@ -87,7 +89,7 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         if (!Uri.TryCreate(host, UriKind.Absolute, out var address) || address.Host.Length == 0) return null;
         if (address.Scheme is "http" or "https") return new DockerHost(WithSlash(address), null);
         if (address.Scheme != "tcp") return null;
-        // Docker's own ports: 2375 in the clear, 2376 with TLS.
+        // Docker's default ports: 2375 without TLS, and 2376 with TLS.
         var port = address.Port > 0 ? address.Port : secure ? 2376 : 2375;
         var scheme = secure ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
         return new DockerHost(WithSlash(new UriBuilder(scheme, address.Host, port, address.AbsolutePath).Uri), null);

@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Docker;
 
-/// <summary>What one <c>loki.source.docker</c> counts; Alloy's names where there is one.</summary>
+/// <summary>The metrics of one <c>loki.source.docker</c>. They have Alloy's names where Alloy has the same
+/// metric.</summary>
 public sealed class DockerMetrics
 {
     private const string Component = "component_id";

@@ -6,15 +6,11 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
-/// <summary><c>loki.source.docker</c>: the logs of containers, each line once, in the order in which the engine has
-/// them.
-/// </summary>
-/// <remarks>
-/// One supervised actor a container (<see cref="ContainerTail"/>). When a target disappears, the log of a container
-/// that
-/// still runs is left at once; that of one that has stopped is read to its end first, for discovery drops stopped
-/// containers sooner or later whether they have been read or not.
-/// </remarks>
+/// <summary>Runs <c>loki.source.docker</c>: reads the logs of containers, each line once and in the engine's
+/// order.</summary>
+/// <remarks>Each container has a supervised <see cref="ContainerTail"/>. When a target disappears, its tail stops at
+/// once if the container is still running. A stopped container's log is read to its end first, because discovery drops
+/// stopped containers whether or not they have been read.</remarks>
 /// <param name="open">Opens the engine that the options name.</param>
 /// <param name="ownId">The container that Weir runs in; "" for none. See <see cref="OwnContainer"/>.</param>
 public sealed class DockerSource(
@@ -28,13 +24,14 @@ public sealed class DockerSource(
     private readonly TargetLog _targetLog = new(host.Events.Log, host.Id);
     private volatile SourceRun? _run;
 
-    /// <summary>Where an Alloy before this node kept its positions.</summary>
+    /// <summary>The storage of an Alloy that ran here before, for importing its positions.</summary>
     public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
 
     /// <summary>A <see cref="TailStatus"/> for each container.</summary>
     public override object? Status => _run?.Status;
 
-    /// <summary>Whether the built-in configuration found the engine's socket, and nobody named it.</summary>
+    /// <summary>Returns whether the built-in configuration detected the engine's socket, rather than the user
+    /// configuring it.</summary>
     internal Func<bool> IsDefault { get; init; } = () => false;
 
     /// <summary>The engine is optional, and this host has never had it.</summary>

@@ -5,9 +5,10 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Docker;
 
-/// <summary>Something happened to a container.</summary>
-/// <param name="Id"><see cref="EngineEventFeed.All"/>: perhaps to any.</param>
-/// <param name="Action">As the engine names it: create, start, die, …; "" for all.</param>
+/// <summary>An engine event that concerns a container.</summary>
+/// <param name="Id">The container's id, or <see cref="EngineEventFeed.All"/> if any container may have changed.</param>
+/// <param name="Action">The engine's name for the event, such as create, start or die. It is "" for
+/// <see cref="EngineEventFeed.All"/>.</param>
 public readonly record struct ContainerChange(string Id, string Action)
 {
     /// <summary>Unix nanoseconds on the engine's clock.</summary>
@@ -20,7 +21,7 @@ public readonly record struct ContainerChange(string Id, string Action)
 internal sealed class EngineEventFeed(
     Func<Action, CancellationToken, Task> followAsync, Action<IOException?> report, TimeProvider time)
 {
-    /// <summary>Stands for every container.</summary>
+    /// <summary>The id which means that any container may have changed.</summary>
     public const string All = "";
 
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(15));
@@ -28,14 +29,14 @@ internal sealed class EngineEventFeed(
     /// <summary>A stream that ends sooner has failed, although its status was 200.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>Creates a feed that tells which containers changed.</summary>
-    /// <param name="changed">Gets <see cref="All"/> whenever the stream was opened.</param>
+    /// <summary>Creates a feed that writes each container change to a channel.</summary>
+    /// <param name="changed">Also receives a change with the id <see cref="All"/> each time the stream opens.</param>
     public static EngineEventFeed CreateForChanges(
         DockerEngine engine, ChannelWriter<ContainerChange> changed, Action<IOException?> report, TimeProvider time)
     {
         return new((opened, cancel) => engine.FollowEventsAsync(opened + ChangeAll, TakeAsync, cancel), report, time);
 
-        // Not lost when the queue is full: the reader then has a burst of changes before it, and lists all for those.
+        // If the queue is full, the reader already has so many changes that it lists all containers.
         void ChangeAll() => changed.TryWrite(new ContainerChange(All, ""));
 
         ValueTask TakeAsync(Message change, CancellationToken cancel)
@@ -52,7 +53,7 @@ internal sealed class EngineEventFeed(
         for (var (failures, shortStreams) = (1, 0); ; failures++)
         {
             var (error, duration) = await ReadStreamAsync(isTrusted: shortStreams < 2, cancel);
-            // Proxies close idle streams routinely, so the next attempt decides.
+            // Proxies routinely close idle streams, so report a failure only if the next attempt fails too.
             if (duration >= SettleTime) (failures, shortStreams) = (1, 0);
             else report(error);
             if (duration < SettleTime) shortStreams++;
@@ -60,8 +61,9 @@ internal sealed class EngineEventFeed(
         }
     }
 
-    /// <param name="isTrusted">False: the stream only counts as working once it has settled.</param>
-    /// <returns>Why it ended, and how long it was open; null if it never was.</returns>
+    /// <param name="isTrusted">If false, the stream counts as working only after it has been open for
+    /// <see cref="SettleTime"/>.</param>
+    /// <returns>Why the stream ended, and how long it was open. The duration is null if it never opened.</returns>
     private async Task<(IOException Error, TimeSpan? Duration)> ReadStreamAsync(
         bool isTrusted, CancellationToken cancel)
     {

@@ -4,13 +4,13 @@ using Weir.Node.Platform.Http.Clients;
 namespace Weir.Node.Docker;
 
 /// <summary>Sends GET requests to an engine, and turns their failures into a <see cref="DockerException"/>.</summary>
-/// <param name="http">Not owned; its base address is the engine.</param>
+/// <param name="http">A client whose base address is the engine. The caller owns it.</param>
 internal sealed class EngineTransport(HttpClient http)
 {
     private const int RefusalBytesMax = 64 * 1024;
 
-    /// <returns>A success, which the caller disposes.</returns>
-    /// <exception cref="DockerException">Anything else.</exception>
+    /// <returns>A successful response, which the caller disposes.</returns>
+    /// <exception cref="DockerException">The request failed, or the status is not a success.</exception>
     public async Task<HttpResponseMessage> GetAsync(string path, HttpCompletionOption until, CancellationToken cancel)
     {
         var asked = $"GET /{path.Split('?')[0]}";
@@ -22,7 +22,7 @@ internal sealed class EngineTransport(HttpClient http)
         }
         catch (HttpRequestException fault)
         {
-            // A socket that cannot be opened comes with its remedy, and without a made-up host name.
+            // For a socket that cannot be opened, use our own message. It has the remedy, and no placeholder host name.
             var text = fault is { HttpRequestError: HttpRequestError.ConnectionError, InnerException: IOException own }
                 ? own.Message : FailureText.Of(fault);
             throw new DockerException($"{asked}: {text}", cause: fault)
@@ -44,7 +44,7 @@ internal sealed class EngineTransport(HttpClient http)
         };
     }
 
-    /// <returns>Null: the body is not as an engine writes it.</returns>
+    /// <returns>The error message, or null if the body is not in the engine's format.</returns>
     private static async Task<string?> ReadMessageAsync(HttpContent content, CancellationToken cancel)
     {
         try

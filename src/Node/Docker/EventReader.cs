@@ -8,14 +8,14 @@ namespace Weir.Node.Docker;
 /// <summary>Reads the engine's stream of JSON events, with backpressure and a size limit.</summary>
 internal static class EventReader
 {
-    /// <summary>An event carries the labels of its container.</summary>
+    /// <summary>The size limit of one event. It is large because an event carries its container's labels.</summary>
     public const int EventBytesMax = 1024 * 1024;
 
     /// <summary>The attribute with the result of a Podman health check.</summary>
     public const string HealthAttribute = "health_status";
 
     /// <param name="take">Gets each event, in order. The stream is not read meanwhile.</param>
-    /// <exception cref="JsonException">The stream contains something else.</exception>
+    /// <exception cref="JsonException">The stream is not valid JSON events.</exception>
     public static async Task ReadAsync(
         Stream body, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel)
     {

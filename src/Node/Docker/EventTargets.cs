@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Docker;
 
-/// <summary>The labels of the containers whose events are wanted. They are stored as positions and outlive their
-/// targets, because discovery may drop a container before its exit is read. Any thread.</summary>
+/// <summary>Remembers the labels of the containers whose events are collected. They are stored as positions and outlive
+/// their targets, because discovery may drop a container before its exit is read. Thread-safe.</summary>
 internal sealed class EventTargets
 {
     private const string Prefix = ContainerEvents.Key + "/";

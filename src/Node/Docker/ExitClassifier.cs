@@ -6,7 +6,7 @@ namespace Weir.Node.Docker;
 /// <summary>Why a container has exited.</summary>
 internal enum ExitVerdict : byte
 {
-    /// <summary>The event is no exit.</summary>
+    /// <summary>The event is not an exit.</summary>
     None,
 
     /// <summary>Somebody stopped, restarted, interrupted or removed it.</summary>
@@ -28,8 +28,8 @@ internal sealed record ClassifiedEvent(Message Message, ExitVerdict Verdict)
     public bool HasRestartPolicy { get; init; }
 }
 
-/// <summary>Gives each exit in one stream of events its verdict, for Docker, Swarm and Podman. It has no I/O and no
-/// clock. Events leave in the order in which they came.</summary>
+/// <summary>Classifies each container exit in a stream of Docker, Swarm or Podman events. It has no I/O and no clock,
+/// and returns the events in their original order.</summary>
 /// <remarks>Docker reports its signal before the exit. Podman often reports nothing, so such an exit waits for the
 /// container's next event.</remarks>
 internal sealed class ExitClassifier
@@ -38,34 +38,38 @@ internal sealed class ExitClassifier
     /// with another signal.</summary>
     public static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(1);
 
-    /// <summary>The longest wait of an exit for the next event.</summary>
+    /// <summary>How long an unclassified exit waits for the container's next event.</summary>
     public static readonly TimeSpan SequelWithin = TimeSpan.FromSeconds(2);
 
-    /// <summary>Of running containers, and of waiting events.</summary>
+    /// <summary>The limit on tracked running containers, and on queued events.</summary>
     private const int EntriesMax = 4096;
 
     private const string HungUp = "129", Interrupted = "130", Killed = "137", Terminated = "143";
 
-    /// <summary>Docker takes a shorter run for a failed start, and delays the next one.</summary>
+    /// <summary>Docker treats a shorter run as a failed start, and delays the next start.</summary>
     private static readonly TimeSpan DockerRunMin = TimeSpan.FromSeconds(10);
 
-    /// <summary>Podman restarts without a delay, so a worker with shorter runs than Docker allows does work.</summary>
+    /// <summary>A shorter run counts as a failed start. The limit is lower than Docker's, because Podman restarts
+    /// without a delay, so a worker with short runs can still be useful.</summary>
     private static readonly TimeSpan PodmanRunMin = TimeSpan.FromSeconds(2);
 
-    /// <summary>A container can survive the kill of one of its processes.</summary>
+    /// <summary>An exit within this time after an OOM event is attributed to it. A container can also survive the kill
+    /// of one of its processes.</summary>
     private static readonly TimeSpan OomWithin = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, Run> _runs = new(StringComparer.Ordinal);
     private readonly Queue<Entry> _entries = new();
 
-    /// <summary>The events that it needs. Podman 4.3 sends "die", but its filter only knows "died".</summary>
+    /// <summary>The event actions that the classifier needs. Podman 4.3 sends "die", but its filter only knows
+    /// "died".</summary>
     public static IReadOnlyList<string> Actions { get; } =
     [
         "create", "destroy", "die", "died", "health_status", "kill", "oom", "prune", "remove", "restart", "start",
         "stop",
     ];
 
-    /// <summary>After <see cref="TakeNext"/> has returned null: an exit waits for a later event.</summary>
+    /// <summary>Whether an exit is waiting for a later event. Only meaningful after <see cref="TakeNext"/> has returned
+    /// null.</summary>
     public bool IsWaiting => _entries.Count > 0;
 
     /// <summary>Whether <see cref="Add"/> needs the container's settings with this event.</summary>
@@ -76,7 +80,7 @@ internal sealed class ExitClassifier
         _ => false,
     };
 
-    /// <param name="settings">Null if they are not needed or not known.</param>
+    /// <param name="settings">The container's settings, or null if they are not needed or not known.</param>
     public void Add(Message message, InspectedHostConfig? settings)
     {
         foreach (var waiting in _entries.Where(entry => entry.Verdict is null))
@@ -138,7 +142,7 @@ internal sealed class ExitClassifier
         }
     }
 
-    /// <returns>Null if the next event decides.</returns>
+    /// <returns>Null if the verdict depends on the container's next event.</returns>
     private static ExitVerdict? Classify(Message exit, Run run)
     {
         var code = exit.GetExitCode();
@@ -161,7 +165,7 @@ internal sealed class ExitClassifier
         if (sequel.GetContainerId() != exit.Message.GetContainerId()) return null;
         return sequel.Action switch
         {
-            "restart" => ExitVerdict.Crashed, // after the exit, it is the restart policy's
+            "restart" => ExitVerdict.Crashed, // a restart after the exit comes from the restart policy
             "stop" or "kill" => ExitVerdict.Intended,
             "remove" when exit.Run.Settings is { AutoRemove: false } => ExitVerdict.Intended,
             "remove" or "start" => ClassifyAlone(exit.Message),
@@ -169,7 +173,8 @@ internal sealed class ExitClassifier
         };
     }
 
-    /// <summary>Podman 4.3 has no event for a stop, which ends with SIGKILL if SIGTERM is ignored.</summary>
+    /// <summary>Classifies an exit that no related event follows. SIGKILL counts as intended, because Podman 4.3 has no
+    /// event for a stop, which ends with SIGKILL if SIGTERM is ignored.</summary>
     private static ExitVerdict ClassifyAlone(Message exit) =>
         exit.GetExitCode() == Killed ? ExitVerdict.Intended : ExitVerdict.Crashed;
 
@@ -182,7 +187,8 @@ internal sealed class ExitClassifier
     private static bool IsWithin(Message message, long since, TimeSpan limit) =>
         since > 0 && message.TimeNano - since < UnixNanoseconds.Of(limit);
 
-    /// <summary>Times are Unix nanoseconds on the engine's clock; 0 if the event was not seen.</summary>
+    /// <summary>The events seen during one run of a container. Times are Unix nanoseconds on the engine's clock, or 0
+    /// if the event was not seen.</summary>
     private sealed class Run
     {
         public long NotedAt { get; set; }

@@ -2,13 +2,11 @@ using Weir.Node.ContainerLogs;
 
 namespace Weir.Node.Docker;
 
-/// <summary>The container that this process runs in.</summary>
-/// <remarks>
-/// Its log is collected like any other, for an operator wants to see it; but what Weir writes about delivering it must
-/// not make more of it. Two things see to that: nothing is logged per line, batch or push that succeeds, and repeated
-/// messages are throttled; and its log is read at most once a <see cref="LogOutput.OwnPause"/>, so that even a
-/// line about each delivery (at debug level) costs one small delivery in that time, not a loop at full speed.
-/// </remarks>
+/// <summary>Detects the container that this process runs in.</summary>
+/// <remarks>Its log is collected like any other, but Weir's messages about delivering it must not cause a feedback
+/// loop. So nothing is logged for each successful line, batch or push, and repeated messages are throttled. The log is
+/// also read at most once every <see cref="LogOutput.OwnPause"/>, so even a debug line for each delivery causes only
+/// one small delivery in that time.</remarks>
 public static class OwnContainer
 {
     private const int IdLength = 64;
@@ -23,7 +21,7 @@ public static class OwnContainer
         }
         catch (IOException)
         {
-            return ""; // no /proc: not Linux, hence in no container of this engine
+            return ""; // without /proc, this is not a Linux container
         }
         catch (UnauthorizedAccessException)
         {
@@ -63,8 +61,8 @@ public static class OwnContainer
         }
     }
 
-    /// <summary>Docker mounts <c>/etc/hostname</c> from the container's own folder, whatever cgroups are in
-    /// use.</summary>
+    /// <summary>Finds the container's id in the mount table. Docker mounts <c>/etc/hostname</c> from the container's
+    /// own folder, whichever cgroup version is in use.</summary>
     /// <param name="mountInfo">The text of <c>/proc/self/mountinfo</c>; on the host it names other containers' folders
     /// as mount points, which do not count.</param>
     /// <returns>The id; "" when there is none.</returns>

@@ -8,13 +8,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
 
-/// <summary>Keeps one tail a container that is wanted, over one engine.</summary>
-/// <param name="options">The arguments as they stand.</param>
-/// <param name="targets">The containers that are wanted as it stands, by id.</param>
+/// <summary>Runs one tail for each selected container of one engine.</summary>
+/// <param name="options">Returns the component's current arguments.</param>
+/// <param name="targets">Returns the currently selected containers, by id.</param>
 internal sealed class SourceRun(
     TailContext context, Func<DockerSourceOptions> options, Func<IReadOnlyDictionary<string, TailTarget>> targets)
 {
-    /// <summary>Events that wait for the loop; when there are more, the event stream waits.</summary>
+    /// <summary>The capacity of the event queue. A full queue blocks the event stream.</summary>
     private const int ChangesMax = 1024;
 
     /// <summary>After this long, Docker no longer counts a run as part of a crash loop.</summary>
@@ -23,11 +23,12 @@ internal sealed class SourceRun(
     private readonly Channel<ContainerChange> _changes = Channel.CreateBounded<ContainerChange>(ChangesMax);
     private readonly Dictionary<string, Tail> _tails = new(StringComparer.Ordinal);
 
-    // Targets whose container the engine does not know: it is gone and discovery takes a while to drop it, or it is so
-    // new that the engine lists it but has no details of it yet. Then its start follows.
+    // Targets whose container the engine cannot inspect. Either it was removed and discovery has not dropped it yet, or
+    // it is so new that the engine only lists it. In that case, a start event follows.
     private readonly Dictionary<string, RunMachine> _gone = new(StringComparer.Ordinal);
 
-    // When containers without a tail started. Discovery may report one only after its removal. At most ChangesMax.
+    // The start times of containers that have no tail, at most ChangesMax. Discovery may report a container only after
+    // its removal.
     private readonly Dictionary<string, long> _starts = new(StringComparer.Ordinal);
     private readonly PositionKeeper _keeper = new(context);
     private readonly Signal _hasLeavers = new();
@@ -39,13 +40,13 @@ internal sealed class SourceRun(
     private DateTimeOffset? _contact;
     private ContainerEvents? _events;
 
-    /// <summary>Nobody named this engine, and it has never answered.</summary>
+    /// <summary>Whether the engine was detected rather than configured, and has never responded.</summary>
     public bool IsOptional { get; set; }
 
     public IReadOnlyList<TailStatus> Status => [.. _shown.Select(tail => tail.Status)];
 
-    /// <summary>The targets have changed.</summary>
-    public void Look() => _changes.Writer.TryWrite(default); // when full, the loop is about to look anyway
+    /// <summary>Wakes the loop, so that it reconciles the tails with the targets.</summary>
+    public void Look() => _changes.Writer.TryWrite(default); // a full queue wakes the loop anyway
 
     public SourceProgress ReadProgress()
     {
@@ -89,7 +90,8 @@ internal sealed class SourceRun(
         context.Host.Supervisor.CreateChild(name, "loop", $"{context.Host.Id}/{name}")
             .RunAsync(run, RestartPolicy.Forever, cancel);
 
-    /// <summary>It sends no request, because a short-lived container has to be read at once.</summary>
+    /// <summary>Starts and updates tails to match the targets. It sends no request, because a short-lived container
+    /// must be read at once.</summary>
     private void Reconcile()
     {
         var wanted = targets();
@@ -117,7 +119,7 @@ internal sealed class SourceRun(
         if (_leavers.Count > 0) _hasLeavers.Set();
         _shown = [.. _tails.Values.Select(tail => tail.Actor).OrderBy(actor => actor.Id, StringComparer.Ordinal)];
         context.Metrics.Containers.Set(_tails.Count);
-        // A stopped container is no target, but the rest of its log is still due.
+        // A stopped container is no longer a target, but the rest of its log must still be read.
         var problems = Fault.Merge(
             from tail in _shown
             let problem = tail.Progress.Problem
@@ -132,7 +134,7 @@ internal sealed class SourceRun(
         if (_starts.Remove(target.Id, out var startedAt)) actor.Runs.NoteStarted(startedAt);
         var stop = new CancellationTokenSource(); // two loops use it; it is not linked, so it needs no disposal
         var running = actor.RunAsync(stop.Token);
-        // Once the task is complete, not before: the loop would miss its end until the next refresh.
+        // Wake the loop only after the task has completed, or it would miss the tail's end until the next refresh.
         _ = running.ContinueWith(
             _ => Look(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return new Tail(actor, stop, running);
@@ -148,8 +150,8 @@ internal sealed class SourceRun(
         }
     }
 
-    /// <summary>The container is no target any more: it is stopped and to be read to its end, or is not to be
-    /// read.</summary>
+    /// <summary>Handles a container that is no longer a target. A stopped container's log is read to its end, and a
+    /// running container's tail is cancelled.</summary>
     private async Task LeaveAsync(Tail tail, CancellationToken cancel)
     {
         try
@@ -171,7 +173,8 @@ internal sealed class SourceRun(
         }
         catch (IOException)
         {
-            // The engine is away, so nothing is read; the next look, at the latest when it is back, decides.
+            // The engine is unreachable, so nothing is being read. The next reconciliation tries again, at the latest
+            // when the engine is back.
         }
     }
 
@@ -187,14 +190,15 @@ internal sealed class SourceRun(
         {
             _gone.Clear();
             await PingAsync(cancel);
-            return; // time to compare
+            return; // the refresh interval has passed
         }
 
         while (_changes.Reader.TryRead(out var change)) Wake(change);
         if (_pingError is not null) await PingAsync(cancel);
     }
 
-    /// <summary>A frozen engine keeps its streams open, and looks like a quiet one.</summary>
+    /// <summary>Checks that the engine responds. A frozen engine keeps its streams open, and would look like an idle
+    /// one.</summary>
     private async Task PingAsync(CancellationToken cancel)
     {
         try
@@ -246,7 +250,8 @@ internal sealed class SourceRun(
         }
     }
 
-    /// <summary>A failure of the engine explains those of its containers.</summary>
+    /// <summary>Reports the component's health. An engine failure replaces the problems of its containers, because it
+    /// explains them.</summary>
     private void ReportHealth()
     {
         lock (_reporting)

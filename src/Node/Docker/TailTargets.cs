@@ -5,8 +5,8 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
-/// <summary>A container whose log is wanted.</summary>
-/// <param name="Name">Without the leading slash.</param>
+/// <summary>A container that is selected for reading, with the labels of its streams.</summary>
+/// <param name="Name">The container's name without the leading slash.</param>
 public sealed record TailTarget(string Id, string Name, TailLabels Labels)
 {
     /// <summary>Null if events are off, or the rules drop the container.</summary>
@@ -17,14 +17,14 @@ public sealed record TailTarget(string Id, string Name, TailLabels Labels)
     internal Func<ContainerDetails, TailLabels>? Complete { get; init; }
 }
 
-/// <summary>Makes of discovery's targets one for each container, with the labels of its two streams.</summary>
+/// <summary>Reduces discovery's targets to one for each container, with the labels of its two streams.</summary>
 public static class TailTargets
 {
     private const string IdLabel = "__meta_docker_container_id";
     private const string NameLabel = "__meta_docker_container_name";
     private const string StreamLabel = "__meta_docker_container_log_stream";
 
-    /// <param name="nameless">Targets that name no container.</param>
+    /// <param name="nameless">The number of targets that were ignored because they have no container id.</param>
     public static IReadOnlyDictionary<string, TailTarget> Of(
         DockerSourceOptions options, LabelSets sets, out int nameless)
     {
@@ -41,7 +41,8 @@ public static class TailTargets
                 .Where(label => !options.Labels.ContainsKey(label.Key)).Concat(options.Labels)
                 .Select(label => new Label(label.Key, label.Value))));
 
-    /// <summary>The mark would change the fingerprints, and with them the stream of a container's last lines.</summary>
+    /// <summary>Groups the targets by container id. It removes the mark of stopped containers, which would change the
+    /// fingerprints and so the stream of a container's last lines.</summary>
     private static ILookup<string, IReadOnlyDictionary<string, string>> GroupByContainer(DockerSourceOptions options) =>
         options.Targets.Select(StoppedTargets.Unmark).ToLookup(GetId, StringComparer.Ordinal);
 
