@@ -7,10 +7,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Features;
 
-/// <summary>What a node gives to the routes that answer for it.</summary>
-/// <param name="Host">The tree of all that runs.</param>
-/// <param name="Running">Components, and what is shown beside them.</param>
-/// <param name="All">The same, with the blocks that are left out.</param>
+/// <summary>The services that a node provides to the admin routes that report on this node alone.</summary>
+/// <param name="Host">The root of the node's supervision tree.</param>
+/// <param name="Running">Lists the running components, and the entries for node-level problems that are shown beside
+/// them.</param>
+/// <param name="All">Like <paramref name="Running"/>, but also lists the skipped blocks.</param>
 /// <param name="Unready">Why the node is not ready; "" when it is.</param>
 /// <param name="ReloadAsync">Reads the configuration again, and gives its errors.</param>
 internal sealed record AdminContext(

@@ -8,11 +8,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Features;
 
-/// <summary>What a node gives to the components of all features.</summary>
-/// <param name="Open">Makes the client of a destination's endpoint; null: one that pushes.</param>
-/// <param name="Writers">Push for all nodes of a cluster; null where this one does not.</param>
-/// <param name="IsUndefined">Whether no live writer has endpoints for a destination; null: the node is alone.</param>
-/// <param name="Sharing">Who does the work of clustered components; null: this node does it all.</param>
+/// <summary>The services that a node provides to the components of all features.</summary>
+/// <param name="Open">Creates the client for a destination's endpoint. If null, the normal push client is used.</param>
+/// <param name="Writers">The writers that push on behalf of all nodes of a cluster, or null if this node uses
+/// none.</param>
+/// <param name="IsUndefined">Returns whether no live writer has endpoints for a destination. Null on a standalone
+/// node.</param>
+/// <param name="Sharing">Divides the work of clustered components among nodes. If null, this node does all of
+/// it.</param>
 internal sealed record ComponentContext(
     ProcessLog Log, OwnLogSource OwnLog, AdminAccess Access, NodeDelivery Delivery, FileWatches Watches,
     TimeProvider Time, Func<string, IEndpointOptions, IPushClient>? Open, IClusterWriters? Writers,

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Features;
 
-/// <summary>What one folder adds to Weir: commands, components, and routes of the admin endpoint.</summary>
+/// <summary>The commands, components and admin routes that one source folder adds to Weir.</summary>
 /// <remarks>Its components and <see cref="CreateRoutes"/> come from one instance, which may hold what they share.
 /// </remarks>
 internal abstract class Feature
@@ -13,12 +13,13 @@ internal abstract class Feature
 
     public virtual ComponentMakers CreateMakers(ComponentContext node) => [];
 
-    /// <summary>Routes that answer for this node.</summary>
+    /// <summary>Creates the admin routes that report on this node alone.</summary>
     public virtual IEnumerable<IAdminRoutes> CreateRoutes(AdminContext node) => [];
 
-    /// <summary>Routes that answer for all nodes. A writer also has them for operators who ask a host.</summary>
+    /// <summary>Creates the admin routes that report on all nodes. A writer also serves them for operators who query a
+    /// host.</summary>
     public virtual IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) => [];
 }
 
-/// <summary>The names of blocks, and what stands behind each.</summary>
+/// <summary>Maps the name of each configuration block to the factory of its component.</summary>
 internal sealed class ComponentMakers : Dictionary<string, Func<IComponentHost, IComponent>>;

@@ -7,9 +7,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Features;
 
-/// <summary>What a node gives to the routes that answer for all nodes.</summary>
-/// <param name="Cluster">Its part in the cluster; a node alone is a cluster of one.</param>
-/// <param name="Letters">Dead letters in a broker; null: there is none.</param>
+/// <summary>The services that a node provides to the admin routes that report on all nodes.</summary>
+/// <param name="Cluster">This node's participation in the cluster. A standalone node is a cluster of one.</param>
+/// <param name="Letters">The dead letters in the message broker, or null if there is no broker.</param>
 internal sealed record FleetContext(
     Participation Cluster, NodeDelivery Delivery, IBrokerDeadLetters? Letters, TimeProvider Time)
 {
@@ -22,7 +22,7 @@ internal sealed record FleetContext(
     /// <summary>Reads the state of the Akka cluster; gives null unless this node is a writer of a fleet.</summary>
     public Func<WriterMembership?> ReadMembership { get; init; } = () => null;
 
-    /// <summary>Gives the limits that an operator has set for a tenant; null for none.</summary>
+    /// <summary>Returns the limits that an operator has set for a tenant, or null if there are none.</summary>
     public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;
 
     /// <summary>This node pushes to its endpoints itself. A standalone node does too.</summary>

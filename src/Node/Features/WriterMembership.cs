@@ -2,7 +2,7 @@ namespace Weir.Node.Features;
 
 /// <summary>The Akka cluster of writers, as one writer sees it.</summary>
 /// <param name="Leader">Id of the leader; "" while there is none.</param>
-/// <param name="Members">The oldest first; empty while this writer has not joined.</param>
+/// <param name="Members">The members, oldest first. Empty until this writer has joined.</param>
 internal sealed record WriterMembership(string Leader, IReadOnlyList<WriterStatus> Members);
 
 /// <summary>A member of the Akka cluster.</summary>
