@@ -22,10 +22,11 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         _ => ProbeWords.None,
     };
 
-    /// <summary>Only the node that a container exists for publishes its address, and no trial run beside it.</summary>
+    /// <summary>Publishes the admin address if this node is the container's main node, and not a trial run beside
+    /// it.</summary>
     public static void PublishInContainer(Uri address)
     {
-        // A shell script, or the host's process namespace, gives that node another process id.
+        // Under a shell script, or in the host's process namespace, the main node is not process 1.
         var isWrapped = ImageVolume.Find() is not null && ContainerAddress.Read() is null;
         if (OwnContainer.IsMainProcess() || isWrapped) ContainerAddress.Publish(address);
     }
@@ -43,7 +44,7 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         {
             Hosts = new AllowedHosts(address, settings.AllowedHosts),
             MetricsArePublic = settings.MetricsArePublic,
-            // Whoever has let Promtail listen there has its targets read from elsewhere.
+            // If Promtail's file sets a listen address, its targets are expected to be readable remotely.
             TargetsArePublic = settings.Dialect == Dialect.Promtail && early?.ListenAddress is { Length: > 0 },
             AllowsSidecarReload = settings.Dialect == Dialect.Alloy,
             StoredToken = needsStoredToken ? StoredToken.Open(settings.SpoolPath, OwnContainer.Read(), log) : null,
@@ -52,8 +53,8 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         };
     }
 
-    /// <summary>Where a Promtail file has its server listen. Where the file has a port alone, Promtail listens on every
-    /// address; this node does so only on request or in its place, because its API can do more.</summary>
+    /// <summary>Finds the listen address in a Promtail file. For a bare port, Promtail listens on every address. This
+    /// node does so only when it runs in Promtail's place, because its API can do more.</summary>
     private IPEndPoint? FindPromtailEndpoint()
     {
         var isInItsPlace = settings.Dialect == Dialect.Promtail;

@@ -8,7 +8,7 @@ namespace Weir.Node.Hosting;
 /// <summary>Logs how many lines, samples and spans a stopped node has left in its spool.</summary>
 internal static class BacklogWarning
 {
-    /// <param name="bytes">Compressed, summed over endpoints.</param>
+    /// <param name="bytes">The compressed size of the backlog, summed over all endpoints.</param>
     public static void Write(NodeSettings settings, long bytes, IProcessLog log) => log.Write(
         LogSeverity.Warn, "node",
         "stopped with undelivered data: keep the storage folder, and the next start sends it",

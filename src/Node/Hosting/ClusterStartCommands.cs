@@ -55,7 +55,7 @@ internal static class ClusterStartCommands
         }, adoptService);
     }
 
-    /// <param name="prepare">Runs as the user who has given the command.</param>
+    /// <param name="prepare">Runs as the user who invoked the command, before switching to the service's user.</param>
     private static Command Complete(
         Command command, Func<ParseResult, (Enrol, bool IsWriter)> prepare, AdoptService? adoptService)
     {
@@ -140,7 +140,7 @@ internal static class ClusterStartCommands
         foreach (var sentence in sentences) errors.WriteLine($"  - {sentence}");
     }
 
-    /// <returns>As <see cref="Enrolled.Writers"/>.</returns>
+    /// <returns>The endpoints that a host has learned from the writers.</returns>
     private static async Task<IReadOnlyList<DirectoryEntry>> EnrolServiceAsync(
         Enrol enrol, NodeSettings settings, bool starts, TextWriter output, CancellationToken cancel)
     {
@@ -194,7 +194,7 @@ internal static class ClusterStartCommands
                 + "run `weir cluster leave` first");
         }
 
-        // Its own key may have leaked, so it comes back with a new one.
+        // This writer's key may have leaked, so it must rejoin with a new one.
         if (member.IsWriter && TokenMismatch.CompareKeys(member, token) > 0)
             throw new EnrolmentException("this writer missed a key rotation; run `weir cluster leave --force` first");
         if (token.IsForWriters && member.Change(settings.Fleet.ApplyTo)) _ = WriterAddress.Of(member.Stored);
@@ -234,7 +234,7 @@ internal static class ClusterStartCommands
         : int.TryParse(text, CultureInfo.InvariantCulture, out var slots) && slots is >= 1 and <= 1024 ? slots
         : throw new EnrolmentException($"--cluster.shards {text}: expected a number from 1 to 1024");
 
-    /// <param name="Message">Is printed when the node is a member.</param>
+    /// <param name="Message">The text to print once the node is enrolled.</param>
     /// <param name="Writers">The endpoints that a host has learned from the writers.</param>
     private sealed record Enrolled(string Message, IReadOnlyList<DirectoryEntry> Writers);
 }

@@ -63,7 +63,7 @@ internal sealed class JoinEdits(
             foreach (var warning in RoleWarnings.ListOnHost(options, routes))
             {
                 var fault = warning.FitTo(plan.Id, isPromtail: read.PositionsFile is not null);
-                // A writer that is still starting, or older than 0.12.0, does not tell its endpoints.
+                // A writer that is still starting, or older than 0.12.0, does not report its endpoints.
                 var isUncertain = routes.Count == 0 && fault.Kind == DestinationFaults.TenantIgnored;
                 var advice = isUncertain
                     ? $"the writers may use another tenant than \"{fault.Subject}\"; {fault.Remedy}"

@@ -9,8 +9,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Hosting;
 
-/// <summary>Puts configurations in force: the first one, and each one that a reload reads.</summary>
-/// <param name="remote">Null: the configuration is a file of this host.</param>
+/// <summary>Loads the node's configuration at the start and at each reload.</summary>
+/// <param name="remote">The server that supplies the configuration, or null if it is local.</param>
 /// <param name="read">Reads the configuration as it is now.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A reload may come until the listener closes; nothing is held.")]
 internal sealed class LiveConfiguration(
@@ -19,20 +19,21 @@ internal sealed class LiveConfiguration(
 {
     private const string Part = "node";
 
-    /// <summary>A file on a mount that hangs must not hold up a stop.</summary>
+    /// <summary>The timeout for reading the configuration at shutdown, so that a hanging mount cannot delay the
+    /// stop.</summary>
     private static readonly TimeSpan CheckWithin = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _loading = new(1, 1);
     private volatile IReadOnlyList<ComponentState> _disabled = [];
     private volatile FailedLoad? _failed;
 
-    /// <summary>An operator has asked for a reload.</summary>
+    /// <summary>Raised when a reload begins.</summary>
     public event Action? Reloading;
 
-    /// <summary>What runs, and the blocks that are left out.</summary>
+    /// <summary>Lists the running components and the skipped blocks.</summary>
     public IReadOnlyList<ComponentState> ListAll() => [.. node.Running(), .. _disabled];
 
-    /// <returns>Errors; empty when the configuration is in force.</returns>
+    /// <returns>The errors, or an empty list if the configuration was loaded.</returns>
     public async Task<IReadOnlyList<string>> ReloadAsync(CancellationToken cancel)
     {
         Reloading?.Invoke();
@@ -56,8 +57,9 @@ internal sealed class LiveConfiguration(
         return errors;
     }
 
-    /// <param name="next">Null reads it under the lock, so that a slow reload cannot undo a later revision.</param>
-    /// <returns>Errors; empty when it is in force.</returns>
+    /// <param name="next">The configuration to load. If null, it is read under the lock, so that a slow reload cannot
+    /// undo a later revision.</param>
+    /// <returns>The errors, or an empty list if the configuration was loaded.</returns>
     public async Task<IReadOnlyList<string>> LoadAsync(ReadConfiguration? next, CancellationToken cancel)
     {
         await _loading.WaitAsync(cancel);
@@ -100,8 +102,8 @@ internal sealed class LiveConfiguration(
         }
     }
 
-    /// <summary>A reload that turns the debug level on leaves unchanged components alone, so they log nothing.
-    /// </summary>
+    /// <summary>Logs the state of every component at debug level. A reload that enables that level does not restart
+    /// unchanged components, so they would log nothing.</summary>
     private void LogComponents()
     {
         if (!node.Log.IsEnabled(LogSeverity.Debug)) return;

@@ -23,7 +23,7 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
 
     private long _spooledEntries, _spooledLines;
 
-    /// <summary>Shown beside the components while something is wrong.</summary>
+    /// <summary>The entry to list beside the components while the managed configuration has a problem.</summary>
     public IEnumerable<ComponentState> Shown => host.FindProblem((settings.Path ?? settings.HostFolder) is not null)
         is { } fault ? [ComponentState.Create(ManagedHost.Id, fault, fault.Since!.Value)] : [];
 
@@ -41,8 +41,8 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
         return new ManagedWiring(host, settings, reader);
     }
 
-    /// <summary>Without a revision or a local file, the host collects nothing: the built-in configuration would send
-    /// lines that the first revision may redact, drop or read again.</summary>
+    /// <summary>Reads the current revision, or else the local file. Without either, the host collects nothing, because
+    /// the built-in configuration would send lines that the first revision may redact, drop or read again.</summary>
     public ReadConfiguration Read() => host.File is { } file ? reader.Read([file])
         : settings.Configuration is { } path ? reader.ReadPath(path) : reader.Read([new SourceFile("empty", "")]);
 
@@ -56,7 +56,7 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
         return await configuration.LoadAsync(null, stop);
     }
 
-    /// <summary>Call it before the node reports to its cluster.</summary>
+    /// <summary>Starts the loop that applies revisions. Call it before the node reports to its cluster.</summary>
     public Task RunAsync(
         BuiltNode node, LiveConfiguration configuration, LedgerNotes ledger, HostPlanner planner,
         CancellationToken stop)
@@ -88,7 +88,8 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
             Interlocked.Add(ref _spooledLines, fragment.Facts.Entries);
     }
 
-    /// <summary>The components of the local file do not run under a revision, so the block cannot use them.</summary>
+    /// <summary>Applies the <c>alerting</c> block of the local file. That file's components do not run under a
+    /// revision, so the block cannot refer to them.</summary>
     private void KeepLocalAlerting(BuiltNode node)
     {
         if (settings.Configuration is not { } path || reader.ReadPath(path).Plans is not { } plans) return;

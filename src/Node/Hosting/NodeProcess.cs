@@ -33,10 +33,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Hosting;
 
-/// <summary>The node from start to stop, top to bottom. <see cref="NodeBuilder"/> has what it is made of.</summary>
+/// <summary>Runs a node from start to stop. <see cref="NodeBuilder"/> creates its parts.</summary>
 /// <param name="early">The configuration as it was at the start; null for the built-in one.</param>
-/// <param name="remote">Null: the configuration is a file of this host.</param>
-/// <param name="managed">Null: the cluster does not configure this node.</param>
+/// <param name="remote">The server that supplies the configuration, or null if it is local.</param>
+/// <param name="managed">Null unless the cluster manages this node's configuration.</param>
 internal sealed class NodeProcess(
     NodeSettings settings, ConfigurationReader reader, ReadConfiguration? early, RemoteConfiguration? remote,
     ManagedWiring? managed, ProcessLog log)
@@ -67,7 +67,7 @@ internal sealed class NodeProcess(
             HostNameForm = settings.FindHostNameForm(),
         };
         using var stop = new StopSignals(cancel);
-        if (settings.Server is not null) StorageFolder.CloseWhatIsMade(); // the copy may hold credentials
+        if (settings.Server is not null) StorageFolder.CloseWhatIsMade(); // the local copy may hold credentials
         using var remote = settings.Server is { } server
             ? new RemoteConfiguration(server, settings.Path!, log, TimeProvider.System) : null;
         if (remote is not null && !await remote.IsThereAsync(stop.Token)) return 1;
@@ -103,14 +103,15 @@ internal sealed class NodeProcess(
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            return 0; // while it waited to join
+            return 0; // stopped while waiting to join
         }
     }
 
     private string PathPrefix => settings.PathPrefix.Length > 0 ? settings.PathPrefix : early?.PathPrefix ?? "";
 
-    /// <summary>The storage decides the host name, and a Promtail file decides where the storage is. So such a file may
-    /// have been evaluated with the wrong name.</summary>
+    /// <summary>Sets the form of the host name, and reads the configuration again if it has changed. The storage
+    /// decides the form, and a Promtail file decides where the storage is, so such a file may have been evaluated with
+    /// the wrong name.</summary>
     private static ReadConfiguration? ApplyHostName(
         NodeSettings settings, ConfigurationReader reader, ReadConfiguration? early, ProcessLog log)
     {
@@ -122,7 +123,7 @@ internal sealed class NodeProcess(
         return early is null ? null : reader.ReadFiles(early.Files);
     }
 
-    /// <param name="before">Whoever collected here before.</param>
+    /// <param name="before">The collector, such as Promtail or Alloy, that ran here before.</param>
     private async Task<int> BuildAsync(Predecessor before, StopSignals stop)
     {
         if (early is { Plans: null }) return await RefuseAsync(early.Errors, stop.Token);
@@ -134,14 +135,14 @@ internal sealed class NodeProcess(
         await before.FollowAsync();
         var member = await MembershipFinder.FindAsync(settings.StoragePath, settings.Fleet, log, _time, stop.Token);
         if (managed is not null && member is not { IsWriter: false }) throw new IOException(ManagedWiring.HostsOnly);
-        if (member is { IsWriter: true }) WriterBuild.HandOver(); // a native build does not come back from here
+        if (member is { IsWriter: true }) WriterBuild.HandOver(); // in a native build, this call does not return
         settings = settings with { IsHost = member is { IsWriter: false } };
 
         MemoryRelease.EndPhase();
         await using var actors = new NodeActors(log, _time);
         MemoryRelease.EndPhase();
         var events = new NodeEvents(log, _metrics) { Supervision = actors };
-        // The listener ends after the node, because it may be a destination (the store).
+        // The admin server stops after the node, because its embedded store may be a destination.
         using var store = settings.ServesStore || settings.Retention is not null
             ? new LogStore(Path.Combine(settings.StoragePath, "store.db"), _labels, settings.StoreBytesMax) : null;
         var listener = new AdminListener(settings, early, log);
@@ -245,7 +246,7 @@ internal sealed class NodeProcess(
 
         log.Write(LogSeverity.Info, Part, "stopping: closing the sources and flushing to the spool");
         _unready = "the node is stopping";
-        await LeaveAsync(node.Fleet, configuration); // others go on with its work meanwhile
+        await LeaveAsync(node.Fleet, configuration); // other nodes take over its work meanwhile
         return 0;
 
         void Reload(PosixSignalContext signal)

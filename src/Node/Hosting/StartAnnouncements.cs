@@ -8,16 +8,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Hosting;
 
-/// <summary>What a node says after its start: where to look, and whether the first lines arrive.</summary>
+/// <summary>Prints and logs a node's start-up messages: its addresses, and the first successful delivery.</summary>
 internal sealed class StartAnnouncements(
     NodeSettings settings, ProcessLog log, MetricRegistry metrics, TimeProvider time)
 {
     private const string Part = "node";
 
-    /// <summary>After this every listener of the configuration has bound its address, or said why not.</summary>
+    /// <summary>By this time, every listener in the configuration has bound its address or reported an error.</summary>
     private static readonly TimeSpan ListenersStartTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>What may be delivered, and the metrics that count it.</summary>
+    /// <summary>The kinds of data that can be delivered, and the metrics that count each kind.</summary>
     private static readonly (string What, string[] Metrics)[] Delivered =
     [
         ("lines", ["loki_write_sent_entries_total"]),
@@ -48,7 +48,8 @@ internal sealed class StartAnnouncements(
             """);
     }
 
-    /// <summary>Says what shows only some time after the start.</summary>
+    /// <summary>Logs the messages that are due some time after the start: the first delivery, and unused systemd
+    /// sockets.</summary>
     public Task FollowAsync(NodeEvents events, CancellationToken stop) =>
         Task.WhenAll(SayFirstDeliveryAsync(events, stop), SayUnusedSocketsAsync(stop));
 
@@ -65,7 +66,8 @@ internal sealed class StartAnnouncements(
         }
     }
 
-    /// <summary>Whoever connects to a socket that nothing listens on waits in vain.</summary>
+    /// <summary>Warns about sockets from systemd that no listener uses, because their clients would wait
+    /// forever.</summary>
     private async Task SayUnusedSocketsAsync(CancellationToken stop)
     {
         await Task.Delay(ListenersStartTime, time, stop);

@@ -8,7 +8,7 @@ namespace Weir.Node.Hosting;
 /// <summary>Settles the storage path of a node that runs with the command line of Alloy or Promtail.</summary>
 internal static class StorageLocation
 {
-    /// <summary>Alloy's command line decides, so this comes before anything is stored.</summary>
+    /// <summary>Chooses the storage path from Alloy's command line. Call it before anything is stored.</summary>
     public static NodeSettings ChooseForAlloy(NodeSettings settings, IProcessLog log)
     {
         if (settings.Dialect != Dialect.Alloy || ImageVolume.Find() is not { } volume) return settings;
@@ -16,7 +16,7 @@ internal static class StorageLocation
         return Apply(settings, volume.Choose(new StorageChoice(settings.StoragePath), parent), log);
     }
 
-    /// <summary>Promtail's file decides, unless <c>--storage.path</c> is given.</summary>
+    /// <summary>Chooses the storage path from the Promtail file, unless <c>--storage.path</c> is given.</summary>
     public static NodeSettings ChooseForPromtail(NodeSettings settings, ReadConfiguration? early, IProcessLog log)
     {
         if (settings.StoragePath.Length > 0 || early is { Plans: null }) return settings;

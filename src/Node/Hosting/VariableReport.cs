@@ -8,7 +8,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Hosting;
 
-/// <summary>Names the unused variables of a running node in its log and in its status. Any thread.</summary>
+/// <summary>Reports the unused environment variables of a running node in its log and status. Thread-safe.</summary>
 /// <param name="start">The facts that no reload changes.</param>
 /// <param name="address">Where the node listens.</param>
 internal sealed class VariableReport(VariableContext start, ConfigurationState state, Func<Uri> address)
@@ -18,7 +18,8 @@ internal sealed class VariableReport(VariableContext start, ConfigurationState s
     private readonly UnusedVariables _variables = UnusedVariables.ReadProcess();
     private volatile BuiltNode? _node;
 
-    /// <summary>One for each variable, because a component shows only one fault of each code.</summary>
+    /// <summary>One status entry for each unused variable, because an entry shows only one fault of each
+    /// code.</summary>
     public IEnumerable<ComponentState> Shown =>
         Find().Select(fault => ComponentState.Create($"{Id}.{fault.Subject}", fault, state.InForceSince));
 
