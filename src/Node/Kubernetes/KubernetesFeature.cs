@@ -11,7 +11,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes;
 
-/// <summary>The components that ask a Kubernetes cluster.</summary>
+/// <summary>Registers the components that use the Kubernetes API.</summary>
 internal sealed class KubernetesFeature(AlloyStorage alloy, LogFileSystem files) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node)

@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>Reads the current context of a kubeconfig file, as <c>kubectl</c> has it.</summary>
+/// <summary>Reads the current context of a kubeconfig file in the same way as <c>kubectl</c>.</summary>
 internal sealed class Kubeconfig
 {
     private readonly string _path;
@@ -19,8 +19,10 @@ internal sealed class Kubeconfig
         _text = text;
     }
 
-    /// <param name="http">What the configuration says besides: proxy and redirects.</param>
-    /// <exception cref="ComponentException">It cannot be used; the message holds none of its secrets.</exception>
+    /// <param name="http">The HTTP options from Weir's configuration that still apply, such as the proxy and
+    /// redirects.</param>
+    /// <exception cref="ComponentException">The file is unreadable or invalid. The message contains none of its
+    /// secrets.</exception>
     public static KubernetesServer Read(string path, HttpClientOptions http)
     {
         try
@@ -80,7 +82,8 @@ internal sealed class Kubeconfig
         KeyPem = DataOf(user, "client-key") is { Length: > 0 } key ? new Secret(key) : null,
     };
 
-    /// <summary>Data wins over a file, as in <c>kubectl</c>.</summary>
+    /// <summary>Returns the path in a field, or "" if there is a <c>-data</c> field too. Inline data takes precedence,
+    /// as in <c>kubectl</c>.</summary>
     private string FileOf(Value map, string name) =>
         Text(map, name + "-data").Length == 0 && Text(map, name) is { Length: > 0 } file ? PathOf(file) : "";
 
@@ -96,7 +99,7 @@ internal sealed class Kubeconfig
         }
     }
 
-    /// <summary>Relative paths begin at the file.</summary>
+    /// <summary>Resolves a path relative to the folder of the kubeconfig file.</summary>
     private string PathOf(string file) => Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_path))!, file);
 
     private Value Named(Value root, string list, string name, string content)

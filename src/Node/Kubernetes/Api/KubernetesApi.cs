@@ -10,21 +10,21 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>The API of a cluster refused, or did not answer.</summary>
+/// <summary>A request to the Kubernetes API was rejected or failed.</summary>
 internal sealed class KubernetesException(string message, HttpStatusCode status = 0, Exception? cause = null)
     : IOException(message, cause)
 {
-    /// <summary>0: there was no answer.</summary>
+    /// <summary>The HTTP status, or 0 if there was no response.</summary>
     public HttpStatusCode Status => status;
 
-    /// <summary>The connection was there, and what it brought was nothing or made no sense.</summary>
+    /// <summary>Whether the connection was established, but stayed silent or returned invalid data.</summary>
     public bool IsUnusable { get; init; }
 
-    /// <summary>Whether a watch that failed so must begin with a new list: from its version it may fail the same way
-    /// for ever. After a broken connection or a 429 it goes on.</summary>
+    /// <summary>Whether a watch must restart with a new list after this failure, because resuming from its version
+    /// could fail the same way forever. After a broken connection or a 429, it can resume.</summary>
     public bool NeedsList => IsUnusable || status is not (0 or HttpStatusCode.TooManyRequests);
 
-    /// <param name="host">Of the API server.</param>
+    /// <param name="host">The host of the API server.</param>
     public Fault ToFault(string host) => (status switch
     {
         HttpStatusCode.Unauthorized => KubernetesFaults.Unauthorized,
@@ -35,22 +35,23 @@ internal sealed class KubernetesException(string message, HttpStatusCode status 
     }).Create(host).With("error", Message);
 }
 
-/// <summary>Asks the API server of a cluster for objects, their changes and the logs of containers.</summary>
+/// <summary>A client of the Kubernetes API that lists and watches objects, and reads container logs.</summary>
 /// <param name="tick">Paces followed logs. The default is the tick of <paramref name="time"/>.</param>
-/// <param name="http">Owned. It replaces the clients that <paramref name="server"/> describes.</param>
+/// <param name="http">A client to use instead of those that <paramref name="server"/> describes. This object disposes
+/// of it.</param>
 internal sealed class KubernetesApi(
     KubernetesServer server, TimeProvider time, ReadTick? tick = null, HttpClient? http = null) : IDisposable
 {
-    /// <summary>Objects of one answer: a large cluster is read in pieces.</summary>
+    /// <summary>The page size for listing objects, so that a large cluster is read in several requests.</summary>
     public const int PageObjects = 500;
 
-    /// <summary>The longest line of a watch: etcd keeps objects of 1.5 MiB.</summary>
+    /// <summary>The longest line of a watch. etcd allows objects of up to 1.5 MiB.</summary>
     private const int EventCharactersMax = 16 * 1024 * 1024;
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Kubelets follow a rotated log from 1.29 on, and may be three versions older than their
-    /// server.</summary>
+    /// <summary>The first API server version whose kubelets all follow a rotated log. Kubelets do so from 1.29 on, and
+    /// may be three versions older than their server.</summary>
     private static readonly Version FollowsRotation = new(1, 32);
 
     private readonly HttpClient _http = http ?? HttpClients.Create(server.Http, time, pings: true);
@@ -59,19 +60,19 @@ internal sealed class KubernetesApi(
     private readonly HttpClient _following =
         http ?? HttpClients.Create(server.Http, time, pings: true, tick ?? ReadTick.For(time));
 
-    // With a slash at its end: otherwise a path that is added takes the place of its last part.
+    // The trailing slash keeps a relative path from replacing the last segment.
     private readonly Uri _root = new(server.Address.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/");
 
     private readonly Lock _gate = new();
     private Task<Version?>? _version;
 
-    /// <summary>That of this pod.</summary>
+    /// <summary>The namespace of Weir's own pod, or of the kubeconfig's context.</summary>
     public string OwnNamespace => server.Namespace;
 
     public string Host => server.Address.Authority;
 
-    /// <exception cref="Routing.Pipeline.Components.ComponentException">The options name no cluster that can be
-    /// used.</exception>
+    /// <exception cref="Routing.Pipeline.Components.ComponentException">The options do not describe a usable
+    /// cluster.</exception>
     public static KubernetesApi Open(KubernetesClientOptions options, TimeProvider time) =>
         new(KubernetesServer.Of(options, Environment.GetEnvironmentVariable), time);
 
@@ -81,12 +82,12 @@ internal sealed class KubernetesApi(
         _following.Dispose();
     }
 
-    /// <summary>All objects of a resource.</summary>
+    /// <summary>Lists all objects of a resource, page by page.</summary>
     /// <param name="path">For example <c>api/v1/pods</c>.</param>
-    /// <param name="query">Selectors; "" for none.</param>
-    /// <param name="keep">Takes each object, page after page.</param>
-    /// <returns>The version from which on changes can be watched.</returns>
-    /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
+    /// <param name="query">The selectors, each starting with an ampersand, or "" for none.</param>
+    /// <param name="keep">Called for each object.</param>
+    /// <returns>The resource version from which to watch for changes.</returns>
+    /// <exception cref="KubernetesException">The request was rejected or failed.</exception>
     public async Task<string> ListAsync<T>(
         string path, string query, Action<T> keep, int pageObjects, CancellationToken cancel)
     {
@@ -102,12 +103,12 @@ internal sealed class KubernetesApi(
         }
     }
 
-    /// <summary>Changes of a resource's objects, until the server ends the watch.</summary>
-    /// <param name="version">After which they are wanted.</param>
-    /// <param name="longest">After which the server ends it.</param>
-    /// <param name="opened">Called when the server has accepted it.</param>
-    /// <exception cref="KubernetesException">It refused, the connection broke, or it is silent for longer than the
-    /// watch may last.</exception>
+    /// <summary>Streams the changes of a resource's objects until the server ends the watch.</summary>
+    /// <param name="version">The resource version after which changes are returned.</param>
+    /// <param name="longest">The time after which the server should end the watch.</param>
+    /// <param name="opened">Called when the server has accepted the watch.</param>
+    /// <exception cref="KubernetesException">The server rejected the watch, the connection broke, or it was silent for
+    /// longer than the watch may last.</exception>
     public async IAsyncEnumerable<ObjectChange<T>> WatchAsync<T>(
         string path, string query, string version, TimeSpan longest, Action opened,
         [EnumeratorCancellation] CancellationToken cancel)
@@ -142,17 +143,18 @@ internal sealed class KubernetesApi(
         }
     }
 
-    /// <summary>For one container, over all connections to its log.</summary>
+    /// <summary>Creates the idle timer for one container, which all connections to its log share.</summary>
     public LogSilence CreateLogSilence() => new(time);
 
     /// <summary>Opens the log of a container.</summary>
-    /// <param name="path">Of the pod.</param>
-    /// <param name="since">Unix nanoseconds; 0: all there is; negative: the last line.</param>
-    /// <param name="silence">Ends the log when it falls silent, if the kubelet may be one that loses rotated
-    /// logs. Null: the log is not followed.</param>
-    /// <param name="isPrevious">Asks for the last run that has ended.</param>
-    /// <returns>Null: there is no such container.</returns>
-    /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
+    /// <param name="path">The API path of the pod.</param>
+    /// <param name="since">The start time in Unix nanoseconds. Zero requests the whole log, and a negative value only
+    /// the last line.</param>
+    /// <param name="silence">Ends the response when it falls silent, if the kubelet may be too old to follow a
+    /// rotation. If null, the log is not followed.</param>
+    /// <param name="isPrevious">Whether to request the log of the container's previous run.</param>
+    /// <returns>Null if the container does not exist.</returns>
+    /// <exception cref="KubernetesException">The request was rejected or failed.</exception>
     public async Task<HttpResponseMessage?> OpenLogAsync(
         string path, string container, long since, LogSilence? silence, bool isPrevious, CancellationToken cancel)
     {
@@ -175,8 +177,8 @@ internal sealed class KubernetesApi(
         }
     }
 
-    /// <returns>Null: it is gone.</returns>
-    /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
+    /// <returns>The object, or null if it does not exist.</returns>
+    /// <exception cref="KubernetesException">The request was rejected or failed.</exception>
     public async Task<T?> FindAsync<T>(string path, CancellationToken cancel)
         where T : class
     {
@@ -196,12 +198,13 @@ internal sealed class KubernetesApi(
     }
 
     /// <summary>Creates an object with POST, or replaces one with PUT.</summary>
-    /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
+    /// <exception cref="KubernetesException">The request was rejected or failed.</exception>
     public Task WriteAsync(HttpMethod method, string path, JsonObject body, CancellationToken cancel) =>
         ReadAsync<JsonElement>(path, cancel, method, body);
 
-    /// <summary>Asked once for all callers, and again where there was no answer.</summary>
-    /// <returns>Null: the server does not tell.</returns>
+    /// <summary>Returns the API server's version. The result is cached for all callers, but a failed request is
+    /// repeated unless it was forbidden.</summary>
+    /// <returns>Null if the version is unknown.</returns>
     private Task<Version?> GetVersionAsync()
     {
         lock (_gate) return _version ??= Task.Run(ReadVersionAsync);
@@ -313,7 +316,7 @@ internal sealed class KubernetesApi(
     private static KubernetesException Unusable(string path, string reason) =>
         new($"{Asked(path)}: {reason}") { IsUnusable = true };
 
-    /// <summary>The message of a <c>Status</c>, or the beginning of what came instead.</summary>
+    /// <summary>Returns the message of a Kubernetes <c>Status</c>, or the beginning of any other body.</summary>
     private static string ReasonOf(string body)
     {
         const int CharactersMax = 300;
@@ -324,14 +327,14 @@ internal sealed class KubernetesApi(
         }
         catch (Exception other) when (other is JsonException or InvalidOperationException)
         {
-            // A proxy in between answers with a page.
+            // The body is not a Status. A proxy may have sent an HTML page.
         }
 
         if (body.AsSpan().TrimStart().StartsWith('<')) return "(an HTML page)";
         return body.Length <= CharactersMax ? body.Trim() : body[..CharactersMax];
     }
 
-    // The query is long, and says little.
+    // Describes a request for error messages. The query is left out, because it is long and rarely useful.
     private static string Asked(string path, HttpMethod? method = null) =>
         $"{method ?? HttpMethod.Get} /{path.Split('?')[0]}";
 }

@@ -4,16 +4,17 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>How components work with the API of a cluster.</summary>
+/// <summary>The run loops that components share for working with the Kubernetes API.</summary>
 internal static class KubernetesLoop
 {
-    /// <summary>Changes come in bursts: a deployment replaces many pods.</summary>
+    /// <summary>How long to collect changes before acting. They come in bursts, for example when a deployment replaces
+    /// its pods.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(15);
 
-    /// <summary>Opens the API and works with it. If its options cannot be used, the component says so, and the call
-    /// returns after a while.</summary>
+    /// <summary>Opens the API client and runs <paramref name="work"/> with it. If the options are unusable, it reports
+    /// a fault, and returns after a delay.</summary>
     public static async Task RunAsync(
         IComponentHost host, Func<KubernetesApi> open, Func<KubernetesApi, Task> work, CancellationToken cancel)
     {
@@ -29,12 +30,13 @@ internal static class KubernetesLoop
         }
     }
 
-    /// <summary>One fault for each code: watches of the same server usually fail together.</summary>
+    /// <summary>Lists the faults of the watches, one for each code, because watches of the same server usually fail
+    /// together.</summary>
     public static IReadOnlyList<Fault> ListFaults(this IEnumerable<IObjectWatch> watches) =>
         [.. watches.Select(watch => watch.Fault).OfType<Fault>().DistinctBy(fault => fault.Kind)];
 
     /// <summary>Runs watches, and acts after each burst of changes. When one of the tasks ends, all do.</summary>
-    /// <param name="changed">The watches set it.</param>
+    /// <param name="changed">The signal that the watches set after each change.</param>
     public static async Task FollowAsync(
         Signal changed, Action act, TimeProvider time, CancellationToken cancel,
         params Func<CancellationToken, Task>[] watches)

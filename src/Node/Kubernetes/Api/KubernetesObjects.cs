@@ -1,23 +1,24 @@
 namespace Weir.Node.Kubernetes.Api;
 
-// Of each object only what is used is kept: a cluster has tens of thousands, and most of their bytes say nothing here.
+// These models keep only the fields that Weir uses. A cluster has tens of thousands of objects, and most of their bytes
+// are irrelevant here.
 
 internal enum ChangeKind : byte
 {
-    /// <summary>Only the version has moved on.</summary>
+    /// <summary>A bookmark: only the resource version has advanced.</summary>
     None,
     Present,
     Deleted,
 }
 
-/// <param name="Version">From which on changes can be watched.</param>
+/// <param name="Version">The resource version from which the watch can resume.</param>
 internal readonly record struct ObjectChange<T>(ChangeKind Kind, T Object, string Version);
 
 internal readonly record struct ObjectList<T>(ListMetadata? Metadata, IReadOnlyList<T>? Items);
 
 internal sealed record ListMetadata(string? ResourceVersion, string? Continue);
 
-/// <summary>What every object has.</summary>
+/// <summary>The base type of all Kubernetes objects.</summary>
 internal abstract record KubernetesObject
 {
     public ObjectMetadata Metadata { get; init; } = new();
@@ -36,7 +37,7 @@ internal sealed record ObjectMetadata
 
     public string Uid { get; init; } = "";
 
-    /// <summary>RFC 3339, in UTC: the order of texts is that of times.</summary>
+    /// <summary>In RFC 3339 and UTC, so the strings sort in chronological order.</summary>
     public string? CreationTimestamp { get; init; }
 
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
@@ -50,7 +51,7 @@ internal sealed record OwnerReference(string? Kind, string? Name, string? Uid, b
 
 internal sealed record Namespace : KubernetesObject;
 
-/// <summary>What pods belong to: a Deployment, ReplicaSet, StatefulSet, DaemonSet or Job.</summary>
+/// <summary>An owner of pods: a Deployment, ReplicaSet, StatefulSet, DaemonSet or Job.</summary>
 internal sealed record Workload : KubernetesObject;
 
 internal sealed record ClusterNode : KubernetesObject
@@ -84,8 +85,10 @@ internal sealed record PodSpec(
     string? NodeName, string? RestartPolicy, IReadOnlyList<Container>? Containers,
     IReadOnlyList<Container>? InitContainers, string? Hostname, bool HostNetwork);
 
-/// <param name="RestartPolicy">Null: that of the pod. <c>Always</c> makes an init container a sidecar.</param>
-/// <param name="RestartPolicyRules">Exit codes after which it restarts, whatever the policy says.</param>
+/// <param name="RestartPolicy">Null if the pod's policy applies. <c>Always</c> makes an init container a
+/// sidecar.</param>
+/// <param name="RestartPolicyRules">Rules that restart the container after certain exit codes, regardless of the
+/// policy.</param>
 internal sealed record Container(
     string Name, string? Image, IReadOnlyList<PodPort>? Ports, string? RestartPolicy,
     IReadOnlyList<RestartRule>? RestartPolicyRules);
@@ -103,7 +106,7 @@ internal sealed record PodAddress(string? Ip);
 
 internal sealed record PodCondition(string Type, string Status);
 
-/// <param name="ImageId">The image by its digest.</param>
+/// <param name="ImageId">The image reference with its digest.</param>
 internal sealed record ContainerStatus(
     string Name, string? ContainerId, ContainerState? State, string? ImageId, int RestartCount,
     ContainerState? LastState);
@@ -135,7 +138,7 @@ internal sealed record EndpointSubset(
 
 internal sealed record EndpointAddress(string Ip, string? Hostname, string? NodeName, ObjectReference? TargetRef);
 
-/// <param name="AppProtocol">Of slices alone.</param>
+/// <param name="AppProtocol">Only set in an EndpointSlice.</param>
 internal sealed record EndpointPort(string? Name, int? Port, string? Protocol, string? AppProtocol);
 
 internal sealed record ObjectReference(string? Kind, string? Namespace, string? Name);

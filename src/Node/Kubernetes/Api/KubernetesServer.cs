@@ -3,16 +3,17 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>The API server of a cluster, and how to speak to it.</summary>
-/// <param name="Namespace">That of this pod, or of the kubeconfig's context.</param>
+/// <summary>The address of a Kubernetes API server, and the HTTP options for connecting to it.</summary>
+/// <param name="Namespace">The namespace of Weir's own pod, or of the kubeconfig's context.</param>
 internal sealed record KubernetesServer(Uri Address, HttpClientOptions Http, string Namespace)
 {
     private const string AccountFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
     private const string DefaultNamespace = "default";
 
-    /// <param name="environment">Null where a variable is unset.</param>
-    /// <param name="accountFolder">Where a pod finds its credentials.</param>
-    /// <exception cref="ComponentException">There is none, or what describes it cannot be read.</exception>
+    /// <param name="environment">Reads an environment variable, and returns null if it is unset.</param>
+    /// <param name="accountFolder">The folder with the pod's service account credentials.</param>
+    /// <exception cref="ComponentException">No cluster is configured or detected, or the kubeconfig file is
+    /// unusable.</exception>
     public static KubernetesServer Of(
         KubernetesClientOptions options, Func<string, string?> environment, string accountFolder = AccountFolder)
     {

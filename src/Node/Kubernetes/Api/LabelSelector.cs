@@ -17,7 +17,7 @@ internal sealed record LabelSelector(
 /// <param name="Operator">In, NotIn, Exists or DoesNotExist.</param>
 internal sealed record LabelCondition(string Key, string Operator, IReadOnlyList<string>? Values)
 {
-    /// <param name="value">Null: the label is absent.</param>
+    /// <param name="value">The label's value, or null if the label is absent.</param>
     public bool Matches(string? value) => Operator switch
     {
         "In" => value is not null && Values?.Contains(value) == true,

@@ -4,21 +4,22 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>Follows one resource: lists its objects once, then watches what changes. A subclass keeps them.</summary>
-/// <remarks>A watch that ends or breaks goes on from where it was. After an error of the server, or a silence, the
+/// <summary>Follows one Kubernetes resource: lists its objects, then watches for changes. A subclass stores the
+/// objects.</summary>
+/// <remarks>A watch that ends or breaks resumes from its last resource version. After a server error or a timeout, the
 /// objects are listed again.</remarks>
 /// <param name="path">For example <c>api/v1/pods</c>.</param>
-/// <param name="query">Selectors, each behind an ampersand; "" for none.</param>
+/// <param name="query">The selectors, each starting with an ampersand, or "" for none.</param>
 internal abstract class ListWatch<T>(KubernetesApi api, string path, string query, TimeProvider time)
 {
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(30));
 
-    // As others do, so that not all clients come back to a server at once.
+    // A watch lasts a random time between this and twice this, so that clients do not all reconnect at once.
     private static readonly TimeSpan WatchMin = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
 
-    // Only an open watch ends a failure: a server can allow each list, and refuse each watch.
+    // Only an open watch ends a failure, because a server can allow every list and reject every watch.
     private bool _isFailing;
     private long _failedAt;
 
@@ -45,7 +46,7 @@ internal abstract class ListWatch<T>(KubernetesApi api, string path, string quer
                     if (change.Kind != ChangeKind.None) Take(change);
                 }
 
-                // A server that ends every watch at once is not asked in a busy loop.
+                // Avoids a busy loop if the server ends every watch immediately.
                 await Task.Delay(Retries.Min, time, cancel);
             }
             catch (KubernetesException old) when (old.Status == HttpStatusCode.Gone)
@@ -56,7 +57,8 @@ internal abstract class ListWatch<T>(KubernetesApi api, string path, string quer
             catch (KubernetesException fault)
             {
                 if (fault.NeedsList) version = "";
-                // Load balancers cut long connections routinely, so the next attempt decides.
+                // Load balancers routinely cut long connections, so report a failure only if the next attempt fails
+                // too.
                 if (!fault.NeedsList && openedAt is { } at && time.GetElapsedTime(at) > SettleTime) failures = 0;
                 else Say(fault.ToFault(api.Host));
                 await Task.Delay(Retries.Delay(++failures, Random.Shared), time, cancel);
@@ -75,7 +77,7 @@ internal abstract class ListWatch<T>(KubernetesApi api, string path, string quer
 
     protected abstract void Take(in ObjectChange<T> change);
 
-    /// <summary>A list has ended, or <see cref="Fault"/> has changed.</summary>
+    /// <summary>Called when a list has completed, or <see cref="Fault"/> has changed.</summary>
     protected abstract void NoteStateChanged();
 
     protected Task<string> ListPagesAsync(int pageObjects, Action<T> keep, CancellationToken cancel) =>

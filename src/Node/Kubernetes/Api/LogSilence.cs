@@ -3,20 +3,20 @@ using Weir.Node.Platform;
 namespace Weir.Node.Kubernetes.Api;
 
 /// <summary>Ends the connection to a container's log when it is silent for longer than usual.</summary>
-/// <remarks>A kubelet before 1.29 stays at the old file when it rotates a log: the connection is open, and nothing
-/// comes. Only a new one finds the new file. Each costs the kubelet a pass over that file, so a quiet container is
-/// asked ever more rarely.</remarks>
+/// <remarks>A kubelet before 1.29 keeps following the old file after it rotates a log, so the connection stays open
+/// without data. Only a new connection finds the new file. Each one makes the kubelet scan that file, so a quiet
+/// container is reconnected less and less often.</remarks>
 internal sealed class LogSilence(TimeProvider time)
 {
     /// <summary>A silence is suspect when it is this many times as long as the pauses before it.</summary>
     private const int Factor = 3;
 
-    /// <summary>What is left of a long pause with each shorter one that follows.</summary>
+    /// <summary>The factor by which the remembered longest pause decays with each shorter pause.</summary>
     private const double Memory = 0.875;
 
     private static readonly TimeSpan LimitMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>Behind a new line, however rare lines are.</summary>
+    /// <summary>The longest timeout right after a new line, however rare lines are.</summary>
     private static readonly TimeSpan UsualLimitMax = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan LimitMax = TimeSpan.FromHours(1);
@@ -38,7 +38,8 @@ internal sealed class LogSilence(TimeProvider time)
         }
     }
 
-    /// <summary>New lines came. Those that every connection repeats do not count.</summary>
+    /// <summary>Records that new lines have arrived. Do not call it for the duplicates that every connection
+    /// repeats.</summary>
     public void NoteLines()
     {
         lock (_gate)
@@ -50,26 +51,27 @@ internal sealed class LogSilence(TimeProvider time)
         }
     }
 
-    /// <summary>A reader that waits for its pipeline keeps its connection, even with a read pending. It could not open
-    /// another one in that time, and the last lines of a deleted pod come only through this one.</summary>
+    /// <summary>Suspends the timeout while the reader waits for its pipeline, even if a read is pending. The reader
+    /// could not reconnect in that time, and the last lines of a deleted pod arrive only over this
+    /// connection.</summary>
     public void NoteSending(bool isSending)
     {
         lock (_gate)
         {
             var now = time.GetTimestamp();
-            _heardAt += now - (_sendingSince ?? now); // that wait is no silence of the log
+            _heardAt += now - (_sendingSince ?? now); // that wait does not count as silence
             _sendingSince = isSending ? now : null;
             RestartTimer();
         }
     }
 
-    /// <summary>Whether it was silence that ended the last connection. Told once.</summary>
+    /// <summary>Returns whether the last connection was ended for silence, and resets that flag.</summary>
     public bool TakeEnd() => Interlocked.Exchange(ref _hasEnded, false);
 
-    /// <summary>The same bytes, until a read waits for longer than <see cref="Limit"/>.</summary>
+    /// <summary>Wraps a log stream so that it ends when a read waits for longer than <see cref="Limit"/>.</summary>
     public Stream Guard(Stream log) => new Guarded(this, log, new(Timeout.InfiniteTimeSpan, time));
 
-    /// <summary>Only a read that waits is timed.</summary>
+    /// <summary>Starts the timeout of a pending read, or stops it if <paramref name="waiting"/> is null.</summary>
     private void Time(CancellationTokenSource? waiting)
     {
         lock (_gate)

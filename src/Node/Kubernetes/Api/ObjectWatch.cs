@@ -2,20 +2,20 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>Objects, as their server has them now.</summary>
+/// <summary>A watch that keeps a local copy of Kubernetes objects current.</summary>
 internal interface IObjectWatch : IWatch
 {
     /// <summary>All objects have been listed once.</summary>
     bool IsListed { get; }
 
-    /// <summary>Why changes are not known now; null while they are.</summary>
+    /// <summary>Why the watch is failing, or null if it works.</summary>
     Fault? Fault { get; }
 
-    /// <summary>Grows after each change of the objects or the fault.</summary>
+    /// <summary>A counter that increases with each change of the objects or the fault.</summary>
     long Changes { get; }
 }
 
-/// <summary>Keeps the objects of one resource.</summary>
+/// <summary>Keeps a current local copy of the objects of one resource.</summary>
 /// <param name="changed">Called after each change, from the watch's own loop.</param>
 internal sealed class ObjectWatch<T>(KubernetesApi api, string path, string query, Action changed, TimeProvider time)
     : ListWatch<T>(api, path, query, time), IObjectWatch
@@ -28,7 +28,7 @@ internal sealed class ObjectWatch<T>(KubernetesApi api, string path, string quer
 
     public long Changes => Interlocked.Read(ref _changes);
 
-    /// <summary>In the order of their keys.</summary>
+    /// <summary>The current objects, sorted by key.</summary>
     public IReadOnlyList<T> Objects
     {
         get
@@ -37,7 +37,7 @@ internal sealed class ObjectWatch<T>(KubernetesApi api, string path, string quer
         }
     }
 
-    /// <returns>Null: there is none.</returns>
+    /// <returns>Null if there is no such object.</returns>
     public T? Find(string @namespace, string name)
     {
         lock (_gate) return _objects.GetValueOrDefault(KubernetesObject.KeyOf(@namespace, name));

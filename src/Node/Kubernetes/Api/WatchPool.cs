@@ -1,15 +1,15 @@
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>Keeps something current.</summary>
+/// <summary>A background loop that keeps local state in step with a Kubernetes cluster.</summary>
 internal interface IWatch
 {
-    /// <summary>Does so until cancelled.</summary>
+    /// <summary>Runs the loop until it is cancelled.</summary>
     Task RunAsync(CancellationToken cancel);
 }
 
-/// <summary>The watches of a component whose needs change while it runs. All that need the same objects share
-/// one.</summary>
-/// <remarks>Not for use from two threads at once.</remarks>
+/// <summary>Runs the watches of a component whose needs change at run time. Callers that need the same objects share
+/// one watch.</summary>
+/// <remarks>Not thread-safe.</remarks>
 /// <param name="changed">Called after each change, from any thread.</param>
 internal sealed class WatchPool(KubernetesApi api, Action changed, TimeProvider time)
 {
@@ -22,11 +22,12 @@ internal sealed class WatchPool(KubernetesApi api, Action changed, TimeProvider 
 
     public TimeProvider Time => time;
 
-    /// <param name="query">Selectors, each behind an ampersand.</param>
+    /// <param name="query">The selectors, each starting with an ampersand.</param>
     public ObjectWatch<T> Open<T>(string path, string query = "")
         where T : KubernetesObject => Share(path + query, () => new ObjectWatch<T>(api, path, query, changed, time));
 
-    /// <summary>The watch with this key. A new one does not run yet.</summary>
+    /// <summary>Returns the watch with this key, and creates it if necessary. A new watch starts at the next
+    /// <see cref="RunOnly"/>.</summary>
     public T Share<T>(string key, Func<T> create)
         where T : IWatch
     {
@@ -35,7 +36,7 @@ internal sealed class WatchPool(KubernetesApi api, Action changed, TimeProvider 
     }
 
     /// <summary>Runs these watches, and ends and forgets all others.</summary>
-    /// <exception cref="Exception">One has ended by a fault.</exception>
+    /// <exception cref="Exception">A watch has failed with this exception.</exception>
     public void RunOnly(IReadOnlySet<IWatch> wanted)
     {
         foreach (var (key, watch) in _shared)

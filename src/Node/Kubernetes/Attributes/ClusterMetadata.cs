@@ -3,10 +3,10 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary>What is known of a cluster at a time. Never changes.</summary>
-/// <param name="Pods">By uid; those that are gone stay for a while.</param>
-/// <param name="Others">Objects that pods belong to, with the attributes that they give them.</param>
-/// <param name="ClusterUid">"" where nobody wants it.</param>
+/// <summary>An immutable snapshot of the cluster metadata for <c>otelcol.processor.k8sattributes</c>.</summary>
+/// <param name="Pods">The pods by UID. Deleted pods are kept for a grace period.</param>
+/// <param name="Others">The objects that pods belong to, with the attributes that each contributes.</param>
+/// <param name="ClusterUid">The cluster's UID, or "" if that attribute is not configured.</param>
 internal sealed record ClusterMetadata(
     PodFinder Finder,
     IReadOnlyDictionary<string, KnownPod> Pods,
@@ -17,8 +17,8 @@ internal sealed record ClusterMetadata(
         new PodFinder([], []), new Dictionary<string, KnownPod>(),
         new Dictionary<(MetadataOwner Kind, string Key), KnownOwner>(), "");
 
-    /// <summary>Adds to a resource what is known of its pod. What it has stays.</summary>
-    /// <param name="sender">Address that the request came from; "" where there is none.</param>
+    /// <summary>Adds the metadata of its pod to a resource. Existing attributes are not overwritten.</summary>
+    /// <param name="sender">The address that the request came from, or "" if it is unknown.</param>
     public void Describe(OtlpAttributes resource, string sender)
     {
         var pod = Finder.Find(resource, sender);
@@ -31,7 +31,7 @@ internal sealed record ClusterMetadata(
         }
         else if (Others.Count > 0)
         {
-            // Whoever names its namespace or node itself can still be told about that.
+            // Without a pod, a resource that names its namespace or node still gets their metadata.
             AddNamed(resource, MetadataOwner.Namespace, MetadataNames.Namespace);
             AddNamed(resource, MetadataOwner.Node, MetadataNames.Node);
         }

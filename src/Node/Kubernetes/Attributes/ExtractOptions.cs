@@ -34,7 +34,7 @@ public sealed record ExtractOptions : IValidated
     [Block("label")]
     public IReadOnlyList<ExtractFieldOptions> Labels { get; init; } = [];
 
-    /// <summary>Those of the argument; without any, the default ones.</summary>
+    /// <summary>The configured attribute names, or the defaults if the list is empty.</summary>
     internal IReadOnlyList<string> Names => Metadata.Count > 0 ? Metadata : Defaults;
 
     /// <inheritdoc/>

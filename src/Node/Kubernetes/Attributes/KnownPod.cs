@@ -3,7 +3,8 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary>A pod as telemetry is told of it. Made once for each state of the pod.</summary>
+/// <summary>A pod with its precomputed telemetry attributes. A new instance is created whenever the pod
+/// changes.</summary>
 internal sealed class KnownPod
 {
     private readonly List<KnownContainer> _containers = [];
@@ -24,16 +25,18 @@ internal sealed class KnownPod
     /// <summary>Other objects that attributes come from, by kind and key.</summary>
     public IReadOnlyList<(MetadataOwner Kind, string Key)> Owners { get; }
 
-    /// <summary>When it was found to be gone; null while it is there.</summary>
+    /// <summary>When the pod was found to be deleted, or null while it exists.</summary>
     public DateTimeOffset? GoneSince { get; set; }
 
-    /// <summary>Addresses that are its own: pods in the network of their host share that one's.</summary>
+    /// <summary>The pod's own IP addresses. Empty for a pod in the host's network, because it shares the host's
+    /// addresses.</summary>
     public IEnumerable<string> Addresses => Pod.Spec?.HostNetwork == true || Pod.Status is not { } status ? []
         : (status.PodIps ?? []).Select(address => address.Ip).Append(status.PodIp).OfType<string>().Distinct();
 
     public IEnumerable<string> ContainerIds => _containers.Select(container => container.Id).OfType<string>();
 
-    /// <summary>Attributes of the container that a resource is of; null where that cannot be told.</summary>
+    /// <summary>Returns the attributes of the container that a resource comes from, or null if the container cannot be
+    /// identified.</summary>
     public IReadOnlyDictionary<string, object>? ContainerOf(OtlpAttributes resource)
     {
         var name = resource.Get(MetadataNames.ContainerName) as string;

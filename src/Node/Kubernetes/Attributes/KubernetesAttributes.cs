@@ -8,16 +8,16 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary><c>otelcol.processor.k8sattributes</c>: adds to resources what the cluster knows of their pods. While its
-/// API does not answer, telemetry goes on with what was known last.</summary>
-/// <remarks>The receiver stays the same over reloads.</remarks>
+/// <summary>Runs <c>otelcol.processor.k8sattributes</c>: adds the metadata of their pods to resources. While the
+/// Kubernetes API is unreachable, it uses the last known metadata.</summary>
+/// <remarks>The exported receiver stays the same across reloads.</remarks>
 /// <param name="open">Opens the API that the options name.</param>
 internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
     : Component<KubernetesAttributesOptions>(host), ITelemetryReceiver
 {
-    private const int ResourcesField = 1; // of a request
-    private const int ResourceField = 1; // of a resource's records
-    private const int AttributesField = 1; // of a resource
+    private const int ResourcesField = 1; // in an export request
+    private const int ResourceField = 1; // in ResourceLogs, ResourceMetrics and ResourceSpans
+    private const int AttributesField = 1; // in a Resource
 
     private readonly RunningArguments<KubernetesAttributesOptions> _arguments = new();
     private readonly TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -55,7 +55,7 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
     {
         var changed = new Signal();
         var watch = new MetadataWatch(api, options, changed.Set, Time);
-        var known = ClusterMetadata.None; // of these options
+        var known = ClusterMetadata.None; // the snapshot for these options
         return KubernetesLoop.FollowAsync(changed, Read, Time, cancel, watch.RunAsync);
 
         void Read()
@@ -78,7 +78,7 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
         }
         catch (TimeoutException)
         {
-            // Telemetry without metadata is better than none. Health says what is wrong.
+            // Telemetry without metadata is better than none. The component's health shows the cause.
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
         if (address.Length > 0 && !resource.Has(MetadataNames.PodIp)) resource.Set(MetadataNames.PodIp, address);
     }
 
-    /// <summary>Describes the resources, then sends them on.</summary>
+    /// <summary>Adds metadata to the resources of each batch, then forwards it.</summary>
     private sealed class Inlet(KubernetesAttributes owner) : IInlet<TelemetryBatch>
     {
         private readonly TelemetryFanOut _next = new(() => owner._arguments.Current!.Output);

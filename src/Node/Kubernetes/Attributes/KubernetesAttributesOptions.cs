@@ -85,7 +85,7 @@ public sealed record KubernetesAttributesOptions : IValidated
         }
     }
 
-    /// <param name="environment">Null where a variable is unset.</param>
+    /// <param name="environment">Reads an environment variable, and returns null if it is unset.</param>
     internal KubernetesClientOptions ClientOf(Func<string, string?> environment)
     {
         if (Authentication == KubernetesAuthentication.KubeConfig)

@@ -2,7 +2,7 @@ using Weir.Node.Kubernetes.Api;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary>The attributes that <c>metadata</c> can name, and where their values are.</summary>
+/// <summary>The attribute names that <c>metadata</c> accepts, and the functions that read their values.</summary>
 /// <seealso href="https://opentelemetry.io/docs/specs/semconv/non-normative/k8s-attributes/"/>
 internal static class MetadataNames
 {
@@ -13,7 +13,7 @@ internal static class MetadataNames
     public const string ContainerId = "container.id";
     public const string ClusterUid = "k8s.cluster.uid";
 
-    /// <summary>Null or "" where a pod has none.</summary>
+    /// <summary>Reads each pod-level attribute. A function returns null or "" if the pod has no such value.</summary>
     public static readonly IReadOnlyDictionary<string, Func<Pod, string?>> OfPod =
         new Dictionary<string, Func<Pod, string?>>(StringComparer.Ordinal)
         {
@@ -40,7 +40,7 @@ internal static class MetadataNames
                 ?? pod.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Controller)?.Name ?? pod.Metadata.Name,
         };
 
-    /// <summary>Attributes of a container: texts, or a list of them.</summary>
+    /// <summary>Reads each container-level attribute. A value is a string, a list of strings or null.</summary>
     public static readonly IReadOnlyDictionary<string, Func<Pod, Container, ContainerStatus?, object?>> OfContainer =
         new Dictionary<string, Func<Pod, Container, ContainerStatus?, object?>>(StringComparer.Ordinal)
         {
@@ -56,7 +56,7 @@ internal static class MetadataNames
                 $"{pod.Metadata.Namespace}.{pod.Metadata.Name}.{container.Name}",
         };
 
-    /// <summary>Attributes that another object has to be watched for.</summary>
+    /// <summary>The attributes that require watching another kind of object, with that kind.</summary>
     public static readonly IReadOnlyDictionary<string, MetadataOwner> OfOthers =
         new Dictionary<string, MetadataOwner>(StringComparer.Ordinal)
         {
@@ -69,22 +69,24 @@ internal static class MetadataNames
     public static readonly IReadOnlySet<string> All =
         OfPod.Keys.Concat(OfContainer.Keys).Concat(OfOthers.Keys).ToHashSet(StringComparer.Ordinal);
 
-    /// <summary>All of them, for people.</summary>
+    /// <summary>All attribute names, separated by commas, for error messages.</summary>
     public static string Listed => string.Join(", ", All.Order(StringComparer.Ordinal));
 
-    /// <returns>Without the runtime in front: <c>containerd://</c>.</returns>
+    /// <returns>The container id without a runtime prefix such as <c>containerd://</c>.</returns>
     public static string? IdOf(ContainerStatus? status) => status?.ContainerId is { } id
         ? id[(id.IndexOf("://", StringComparison.Ordinal) is var at and >= 0 ? at + 3 : 0)..] : null;
 
     public static OwnerReference? OwnerOf(Pod pod, string kind) =>
         pod.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Kind == kind);
 
-    /// <summary>A deployment gives its replica sets and their pods a hash, which ends the name of the set.</summary>
+    /// <summary>Derives the Deployment's name by removing the <c>pod-template-hash</c> suffix from the name of the
+    /// pod's ReplicaSet.</summary>
     public static string? DeploymentOf(Pod pod) =>
         OwnerOf(pod, "ReplicaSet")?.Name is { } set && LabelOf(pod, "pod-template-hash") is { } hash
             && set.EndsWith($"-{hash}", StringComparison.Ordinal) ? set[..^(hash.Length + 1)] : null;
 
-    /// <summary>A cron job ends the names of its jobs with their time.</summary>
+    /// <summary>Derives the CronJob's name by removing the numeric time suffix from the name of the pod's
+    /// Job.</summary>
     private static string? CronJobOf(Pod pod)
     {
         if (OwnerOf(pod, "Job")?.Name is not { } job) return null;
@@ -102,8 +104,8 @@ internal static class MetadataNames
 }
 
 /// <summary>The parts of an image's name: <c>registry:5000/shop/pay:1.2@sha256:…</c>.</summary>
-/// <param name="Tag">Null where the name has a digest alone.</param>
-/// <param name="Version">Tag and digest as far as they are named; null without any.</param>
+/// <param name="Tag">Null if the image has only a digest.</param>
+/// <param name="Version">The tag and the digest, whichever are given, or null if there is neither.</param>
 internal readonly record struct ImageName(string? Repository, string? Tag, string? Version)
 {
     public static ImageName Parse(string? image)

@@ -4,10 +4,11 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary>What <c>extract</c> wants to know, ready to be asked of each object.</summary>
+/// <summary>The compiled <c>extract</c> block, which computes the attributes of pods, containers and their
+/// owners.</summary>
 internal sealed class MetadataRules
 {
-    private const string ClusterNamespace = "kube-system"; // as old as the cluster: its uid stands for that
+    private const string ClusterNamespace = "kube-system"; // its UID serves as the cluster's UID
 
     private static readonly ExtractFieldOptions OtelAnnotations =
         new() { KeyPattern = @"resource\.opentelemetry\.io/(.+)", AttributeName = "$1" };
@@ -20,7 +21,7 @@ internal sealed class MetadataRules
         _names = new HashSet<string>(options.Names, StringComparer.Ordinal);
         var annotations = options.TakesOtelAnnotations
             ? options.Annotations.Append(OtelAnnotations) : options.Annotations;
-        // What somebody wrote at the pod for telemetry wins over what its labels let one guess.
+        // Annotations come first, so that explicit telemetry annotations take precedence over labels.
         _fields = [.. annotations.Select(one => new FieldRule(one, isLabel: false)),
             .. options.Labels.Select(one => new FieldRule(one, isLabel: true))];
         Owners =
@@ -31,10 +32,10 @@ internal sealed class MetadataRules
         ];
     }
 
-    /// <summary>Kinds of objects that are needed beside pods.</summary>
+    /// <summary>The kinds of objects that must be watched besides pods.</summary>
     public IReadOnlyList<MetadataOwner> Owners { get; }
 
-    /// <summary>Attributes of a pod, whatever its containers are.</summary>
+    /// <summary>Returns the pod-level attributes.</summary>
     public IReadOnlyDictionary<string, string> Of(Pod pod)
     {
         var found = OfFields(MetadataOwner.Pod, pod);
@@ -47,7 +48,7 @@ internal sealed class MetadataRules
         return found;
     }
 
-    /// <summary>Attributes of a container: texts, or lists of them.</summary>
+    /// <summary>Returns the attributes of a container. Each is a string or a list of strings.</summary>
     public IReadOnlyDictionary<string, object> Of(Pod pod, Container container, ContainerStatus? status)
     {
         var found = new Dictionary<string, object>(StringComparer.Ordinal);
@@ -75,7 +76,8 @@ internal sealed class MetadataRules
         return found;
     }
 
-    /// <returns>The uid of the cluster; null where nobody wants it, or another namespace has it.</returns>
+    /// <returns>The cluster's UID if the object is the <c>kube-system</c> namespace and the attribute is configured.
+    /// Otherwise null.</returns>
     public string? ClusterOf(KubernetesObject one) =>
         one.Metadata.Name == ClusterNamespace && _names.Contains(MetadataNames.ClusterUid) ? one.Metadata.Uid : null;
 
@@ -90,7 +92,7 @@ internal sealed class MetadataRules
         return found;
     }
 
-    /// <summary>A block <c>label</c> or <c>annotation</c>.</summary>
+    /// <summary>A compiled <c>label</c> or <c>annotation</c> block.</summary>
     private sealed class FieldRule(ExtractFieldOptions options, bool isLabel)
     {
         private readonly GoRegex? _pattern =
@@ -123,7 +125,8 @@ internal sealed class MetadataRules
         private string NameOf(string key)
         {
             if (options.AttributeName.Length > 0) return options.AttributeName;
-            // The first three had names before there was a convention, which says label and annotation.
+            // Pod, namespace and node use the plural names that predate the semantic convention, which uses the
+            // singular.
             var ending = options.From <= MetadataOwner.Node ? "s" : "";
             return new StringBuilder("k8s.").Append(options.From.ToString().ToLowerInvariant())
                 .Append(isLabel ? ".label" : ".annotation").Append(ending).Append('.').Append(key).ToString();

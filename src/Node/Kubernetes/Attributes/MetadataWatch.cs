@@ -8,7 +8,7 @@ namespace Weir.Node.Kubernetes.Attributes;
 /// <summary>Watches the pods of a cluster, and the other objects that <c>extract</c> needs.</summary>
 internal sealed class MetadataWatch
 {
-    /// <summary>By which a pod asks to be left out.</summary>
+    /// <summary>The annotation with which a pod opts out.</summary>
     private const string IgnoreAnnotation = "opentelemetry.io/k8s-processor/ignore";
 
     private readonly KubernetesAttributesOptions _options;
@@ -45,18 +45,18 @@ internal sealed class MetadataWatch
         }
     }
 
-    /// <summary>All objects are known: what is made before would lack attributes.</summary>
+    /// <summary>Whether all objects have been listed. A snapshot taken earlier would lack attributes.</summary>
     public bool IsListed => _pods.IsListed && _others.TrueForAll(other => other.Watch.IsListed);
 
-    /// <summary>Why changes are not known now; empty while they are.</summary>
+    /// <summary>Why watches are failing. Empty if all of them work.</summary>
     public IReadOnlyList<Fault> Faults =>
         _others.Select(IObjectWatch (other) => other.Watch).Prepend(_pods).ListFaults();
 
     public Task RunAsync(CancellationToken cancel) => Supervision.RunAllAsync(
         [.. _others.Select(Func<CancellationToken, Task> (other) => other.Watch.RunAsync), _pods.RunAsync], cancel);
 
-    /// <summary>What is known now. Objects that have not changed are taken over.</summary>
-    /// <param name="before">Of this watch.</param>
+    /// <summary>Takes a snapshot of the current metadata, reusing the entries of unchanged objects.</summary>
+    /// <param name="before">The previous snapshot of this watch.</param>
     public ClusterMetadata Read(ClusterMetadata before)
     {
         var pods = new Dictionary<string, KnownPod>(StringComparer.Ordinal);

@@ -3,13 +3,13 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary>Finds the pod that a resource comes from, by the rules of <c>pod_association</c>. Never changes.</summary>
+/// <summary>Finds the pod that a resource comes from, using the rules of <c>pod_association</c>. Immutable.</summary>
 internal sealed class PodFinder
 {
-    /// <summary>Between the values of a rule with several sources.</summary>
+    /// <summary>Separates the values in the key of a rule with several sources.</summary>
     private const char Separator = '\n';
 
-    // What older agents and libraries call the address of a pod.
+    // The attribute names for a pod's IP address, including those of older agents and libraries.
     private static readonly string[] AddressNames = [MetadataNames.PodIp, "ip", "host.name"];
 
     private static readonly PodAssociationOptions[] Defaults =
@@ -21,8 +21,9 @@ internal sealed class PodFinder
     private readonly IReadOnlyList<PodAssociationOptions> _rules;
     private readonly Dictionary<string, KnownPod>[] _found;
 
-    /// <param name="rules">Without any, pods are found by their address.</param>
-    /// <param name="pods">Of two that fit, the younger counts, and one that is there before one that is gone.</param>
+    /// <param name="rules">The association rules. If there are none, pods are matched by IP address.</param>
+    /// <param name="pods">If two pods match, an existing pod wins over a deleted one, and otherwise the newer one
+    /// wins.</param>
     public PodFinder(IReadOnlyList<PodAssociationOptions> rules, IEnumerable<KnownPod> pods)
     {
         _rules = rules.Count > 0 ? rules : Defaults;
@@ -34,8 +35,8 @@ internal sealed class PodFinder
         }
     }
 
-    /// <param name="sender">Address that the request came from; "" where there is none.</param>
-    /// <returns>Null: there is none.</returns>
+    /// <param name="sender">The address that the request came from, or "" if it is unknown.</param>
+    /// <returns>Null if no pod matches.</returns>
     public KnownPod? Find(OtlpAttributes resource, string sender)
     {
         for (var i = 0; i < _found.Length; i++)
@@ -46,8 +47,9 @@ internal sealed class PodFinder
         return null;
     }
 
-    /// <summary>The address of a pod as the resource or the connection has it, without knowing the pod.</summary>
-    /// <returns>"" where there is none.</returns>
+    /// <summary>Returns a pod's IP address from the resource's attributes or the connection, without looking the pod
+    /// up.</summary>
+    /// <returns>"" if there is no address.</returns>
     public static string AddressOf(OtlpAttributes resource, string sender)
     {
         if (resource.Get(AddressNames[1]) is string { Length: > 0 } address) return address;
@@ -81,7 +83,8 @@ internal sealed class PodFinder
         return key;
     }
 
-    /// <returns>Several where a pod has several addresses or containers.</returns>
+    /// <returns>The pod's lookup keys for the rule. There are several if the pod has several addresses or
+    /// containers.</returns>
     private static IEnumerable<string> KeysOf(PodAssociationOptions rule, KnownPod pod)
     {
         IEnumerable<string> keys = [];

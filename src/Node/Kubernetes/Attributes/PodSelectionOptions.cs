@@ -3,7 +3,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary><c>filter</c> says which pods are asked for.</summary>
+/// <summary><c>filter</c> restricts the pods that are watched.</summary>
 public sealed record PodFilterOptions : IValidated
 {
     /// <summary>Only pods on this node.</summary>
@@ -22,7 +22,7 @@ public sealed record PodFilterOptions : IValidated
     [Block("label")]
     public IReadOnlyList<FilterFieldOptions> Labels { get; init; } = [];
 
-    /// <summary>For the API of the cluster, each selector behind an ampersand.</summary>
+    /// <summary>The selectors as query parameters for the Kubernetes API, each starting with an ampersand.</summary>
     internal string Query
     {
         get
@@ -50,7 +50,7 @@ public enum FilterOperation : byte
     [Spelling("equals")] Equal,
     [Spelling("not-equals")] NotEqual,
 
-    /// <summary>Of labels alone, as the next.</summary>
+    /// <summary>Only for labels, like <see cref="DoesNotExist"/>.</summary>
     Exists,
     [Spelling("does-not-exist")] DoesNotExist,
 }
@@ -80,15 +80,15 @@ public sealed record FilterFieldOptions
     };
 }
 
-/// <summary><c>pod_association</c> is a rule that finds the pod of a resource. All its sources must fit.</summary>
+/// <summary><c>pod_association</c> is a rule that finds the pod of a resource. All its sources must match.</summary>
 public sealed record PodAssociationOptions
 {
-    /// <summary>What a resource and its pod have in common.</summary>
+    /// <summary>The values that must match between a resource and its pod.</summary>
     [Block("source")]
     public IReadOnlyList<PodSourceOptions> Sources { get; init; } = [];
 }
 
-/// <summary>Where a value comes from that a pod is found by.</summary>
+/// <summary>The origin of a value that is used to find a pod.</summary>
 public enum PodSourceKind : byte
 {
     /// <summary>An attribute of the resource.</summary>
@@ -130,7 +130,7 @@ public sealed record ExcludeOptions
     internal IReadOnlyList<ExcludedPodOptions> Excluded => Pods.Count > 0 ? Pods : Defaults;
 }
 
-/// <summary>Pods by their name.</summary>
+/// <summary>Selects pods by name.</summary>
 public sealed record ExcludedPodOptions : IValidated
 {
     /// <summary>Regular expression that matches any part of the pod name.</summary>

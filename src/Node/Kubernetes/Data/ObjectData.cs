@@ -12,13 +12,13 @@ namespace Weir.Node.Kubernetes.Data;
 /// <summary>A Secret or a ConfigMap. The values of a Secret are in Base64.</summary>
 internal sealed record DataObject(IReadOnlyDictionary<string, string?>? Data);
 
-/// <summary><c>remote.kubernetes.secret</c> and <c>remote.kubernetes.configmap</c>: the data of one object, kept
-/// current.</summary>
+/// <summary>Runs <c>remote.kubernetes.secret</c> and <c>remote.kubernetes.configmap</c>: polls one object and exports
+/// its data.</summary>
 internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
     : PolledComponent<ObjectDataOptions>(host), ILateExporter
 {
-    /// <summary>How long a configuration that is loaded waits for the first answer, and how often it is asked for
-    /// afterwards.</summary>
+    /// <summary>How long loading a configuration waits for the first response. It is also the retry interval until
+    /// there is data.</summary>
     private static readonly TimeSpan FirstAnswerWait = TimeSpan.FromSeconds(2);
 
     private readonly Metric _failures = host.Events.Metrics.Counter(
@@ -34,7 +34,7 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
 
     protected override async ValueTask ApplyAsync(ObjectDataOptions options, CancellationToken cancel)
     {
-        open(options.Client).Dispose(); // without a cluster there is nothing to wait for
+        open(options.Client).Dispose(); // fails at once if no cluster is configured
         var mayWait = !_hasData;
         try
         {

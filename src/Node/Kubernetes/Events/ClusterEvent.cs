@@ -8,7 +8,7 @@ using Weir.Routing.Configuration.Syntax;
 
 namespace Weir.Node.Kubernetes.Events;
 
-/// <summary>An event of a cluster: what happened to one of its objects.</summary>
+/// <summary>A Kubernetes Event, which records something that happened to an object.</summary>
 /// <param name="ReportingComponent">The controller that reports it.</param>
 internal sealed record ClusterEvent(
     EventMetadata? Metadata, EventObject? InvolvedObject, string? Action, string? ReportingInstance,
@@ -24,7 +24,8 @@ internal sealed record ClusterEvent(
         Series?.LastObservedTime ?? LastTimestamp ?? EventTime ?? Metadata?.CreationTimestamp
         ?? DateTimeOffset.UnixEpoch);
 
-    /// <summary>A version as a number: it counts the changes of the whole cluster.</summary>
+    /// <summary>Parses a resource version as a number, or returns 0. Versions count the changes of the whole
+    /// cluster.</summary>
     public static long VersionOf(string? version) =>
         long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
 
@@ -39,7 +40,7 @@ internal sealed record ClusterEvent(
         ("sourcehost", Source?.Host), ("reason", Reason), ("type", Type),
     ];
 
-    // Alloy ends the line with a blank too: lines of both are the same.
+    // The trailing space is deliberate, so that the line is identical to Alloy's.
     private byte[] ToLogfmt()
     {
         var line = new StringBuilder();

@@ -10,9 +10,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Events;
 
-/// <summary><c>loki.source.kubernetes_events</c>: the events of a cluster, each change of one once.</summary>
+/// <summary>Runs <c>loki.source.kubernetes_events</c>: sends a log line for each new or updated Kubernetes
+/// event.</summary>
 /// <param name="open">Opens the API that the options name.</param>
-/// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
+/// <param name="sharing">Returns how the work is divided among Weir's nodes, or null if this node reads
+/// everything.</param>
 internal sealed class EventSource(
     IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
     Func<IWorkSharing?> sharing) : Component<EventSourceOptions>(host), IProgressSource
@@ -23,7 +25,7 @@ internal sealed class EventSource(
     private readonly LegacyAccess _legacy = new(host, positions);
     private volatile IReadOnlyList<(string, TimestampBacklog)> _backlogs = [];
 
-    /// <summary>Where an Alloy before this node kept its positions.</summary>
+    /// <summary>Returns the storage of an Alloy that ran here before, for importing its positions.</summary>
     public Func<AlloyStorage> Alloy { get; init; } = () => AlloyStorage.None;
 
     public SourceProgress ReadProgress() => TimestampBacklog.Combine(_backlogs) with { Faults = _legacy.FindFaults() };

@@ -38,7 +38,7 @@ public sealed record EventSourceOptions : IClusteredOptions, IValidated
     [Block("client")]
     public KubernetesClientOptions Client { get; init; } = new();
 
-    /// <summary>Lets one node of the cluster of Weir read the events of a namespace.</summary>
+    /// <summary>Makes only one Weir node read the events of each namespace.</summary>
     [Block("clustering")]
     public EventClusteringOptions? Clustering { get; init; }
 

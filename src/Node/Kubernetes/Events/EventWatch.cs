@@ -11,10 +11,11 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Kubernetes.Events;
 
 /// <summary>Reads the events of a namespace, or of the whole cluster, from the last committed one on.</summary>
-/// <param name="name">The namespace; "": all.</param>
-/// <param name="options">Those that are in force.</param>
-/// <param name="isOurs">Whether no other node of Weir's cluster reads them.</param>
-/// <param name="readBefore">Until when events were read before this node ran, in Unix nanoseconds.</param>
+/// <param name="name">The namespace, or "" for all namespaces.</param>
+/// <param name="options">Returns the component's current options.</param>
+/// <param name="isOurs">Returns whether these events are assigned to this Weir node.</param>
+/// <param name="readBefore">Returns the time up to which a previous collector has read events, in Unix
+/// nanoseconds.</param>
 /// <param name="report">Called when <see cref="Problem"/> may have changed.</param>
 internal sealed class EventWatch(
     IComponentHost host, ISourcePositions positions, KubernetesApi api, string name, Func<EventSourceOptions> options,
@@ -24,13 +25,13 @@ internal sealed class EventWatch(
 
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(30));
 
-    // As others do, so that not all clients come back to a server at once.
+    // A watch lasts a random time between this and twice this, so that clients do not all reconnect at once.
     private static readonly TimeSpan WatchMin = TimeSpan.FromMinutes(5);
 
-    /// <summary>Other nodes may come and go.</summary>
+    /// <summary>How often the assignment is checked, because other nodes may join and leave.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>Stages that hold lines back are asked this often to let go of those whose time is over.</summary>
+    /// <summary>How often stages are asked to release the held lines that have timed out.</summary>
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
 
     private readonly string _path = name.Length == 0 ? "api/v1/events" : $"api/v1/namespaces/{name}/events";
@@ -38,7 +39,7 @@ internal sealed class EventWatch(
     private long _version, _latest;
     private bool _isListed;
 
-    /// <summary>Why events are not known now; null while they are.</summary>
+    /// <summary>Why events cannot be read, or null if there is no problem.</summary>
     public Fault? Problem { get; private set; }
 
     public TimestampBacklog Backlog { get; } = new(host.Time);
@@ -63,7 +64,7 @@ internal sealed class EventWatch(
             for (var failures = 0; isOurs();)
             {
                 failures = await TryFollowAsync(inlet, cancel) ? 0 : failures + 1;
-                // A server that ends every watch at once is not asked in a busy loop.
+                // Avoids a busy loop if the server ends every watch immediately.
                 await Task.Delay(Retries.Delay(failures + 1, Random.Shared), host.Time, cancel);
             }
 
@@ -76,7 +77,7 @@ internal sealed class EventWatch(
         }
     }
 
-    /// <returns>False: the server refused, or did not answer.</returns>
+    /// <returns>False if a request was rejected or failed.</returns>
     private async Task<bool> TryFollowAsync(FanOut inlet, CancellationToken cancel)
     {
         try
@@ -87,7 +88,7 @@ internal sealed class EventWatch(
         }
         catch (KubernetesException fault)
         {
-            // It has forgotten the version, or it was restored from a backup and does not know it yet.
+            // The server has expired the resource version, or was restored from a backup and has not reached it yet.
             var isUsual = _isListed && fault.Status is HttpStatusCode.Gone or HttpStatusCode.GatewayTimeout;
             if (!isUsual) Say(fault.ToFault(api.Host));
             if (fault.NeedsList) _isListed = false;
@@ -143,7 +144,7 @@ internal sealed class EventWatch(
         }
         finally
         {
-            // What is asked for its next change cannot be disposed.
+            // An enumerator cannot be disposed while MoveNextAsync is pending.
             await ending.CancelAsync();
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

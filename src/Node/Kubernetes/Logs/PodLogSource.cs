@@ -6,9 +6,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary><c>loki.source.kubernetes</c>: the logs of the containers that its targets name.</summary>
+/// <summary>Runs <c>loki.source.kubernetes</c>: reads the logs of the containers that its targets name.</summary>
 /// <param name="open">Opens the API that the options name.</param>
-/// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
+/// <param name="sharing">Returns how the work is divided among Weir's nodes, or null if this node reads
+/// everything.</param>
 internal sealed class PodLogSource(
     IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
     Func<IWorkSharing?> sharing) : Component<PodLogOptions>(host), IProgressSource
@@ -50,7 +51,7 @@ internal sealed class PodLogSource(
         var nameless = 0;
         foreach (var labels in options.Targets)
         {
-            // Of several targets of a container (one a port) the first counts.
+            // A container has one target for each port. The first is used.
             if (PodTarget.Of(labels, Id, Labels) is { } target) targets.TryAdd(target.Key, target);
             else nameless++;
         }

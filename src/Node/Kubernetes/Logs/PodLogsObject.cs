@@ -5,15 +5,15 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary>An object of the kind <c>PodLogs</c>: whose logs are wanted, and with which labels.</summary>
+/// <summary>A <c>PodLogs</c> custom resource, which selects pods and relabels their logs.</summary>
 internal sealed record PodLogsObject : KubernetesObject
 {
-    /// <summary>The resource, behind <c>apis/</c>.</summary>
+    /// <summary>The API path of the resource.</summary>
     public const string Path = "apis/monitoring.grafana.com/v1alpha2/podlogs";
 
     public PodLogsSpec? Spec { get; init; }
 
-    /// <param name="problem">Why its rules cannot be used; "" otherwise.</param>
+    /// <param name="problem">Why the relabel rules are invalid, or "" if they are valid.</param>
     public RelabelRules RulesOf(out string problem)
     {
         var options = new List<RuleOptions>();
@@ -42,7 +42,8 @@ internal sealed record PodLogsObject : KubernetesObject
     }
 }
 
-/// <param name="PipelineStages">Stages, as <c>pipeline</c> has them in other versions of the resource.</param>
+/// <param name="PipelineStages">Processing stages, which other versions of the resource have in
+/// <c>pipeline</c>.</param>
 internal sealed record PodLogsSpec(
     LabelSelector? Selector, LabelSelector? NamespaceSelector, IReadOnlyList<PodLogsRule>? Relabelings,
     JsonElement? Pipeline, IReadOnlyList<JsonElement>? PipelineStages)

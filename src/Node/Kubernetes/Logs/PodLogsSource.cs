@@ -8,9 +8,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary><c>loki.source.podlogs</c>: the logs of the pods that <c>PodLogs</c> objects select.</summary>
+/// <summary>Runs <c>loki.source.podlogs</c>: reads the logs of the pods that <c>PodLogs</c> objects select.</summary>
 /// <param name="open">Opens the API that the options name.</param>
-/// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
+/// <param name="sharing">Returns how the work is divided among Weir's nodes, or null if this node reads
+/// everything.</param>
 internal sealed class PodLogsSource(
     IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
     Func<IWorkSharing?> sharing) : Component<PodLogsOptions>(host), IProgressSource

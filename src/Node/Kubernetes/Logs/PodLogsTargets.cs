@@ -17,14 +17,15 @@ internal sealed class PodLogsTargets(KubernetesApi api, PodLogsOptions options, 
 
     public bool AreListed => _wanted.IsListed && _namespaces.IsListed && _pods.IsListed;
 
-    /// <summary>Why changes are not known now; empty while they are.</summary>
+    /// <summary>Why watches are failing. Empty if all of them work.</summary>
     public IReadOnlyList<Fault> Faults => KubernetesLoop.ListFaults([_wanted, _namespaces, _pods]);
 
     /// <summary>Keeps the objects current until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) =>
         Supervision.RunAllAsync([_wanted.RunAsync, _namespaces.RunAsync, _pods.RunAsync], cancel);
 
-    /// <param name="unusable">Objects that select nothing, and why.</param>
+    /// <param name="unusable">An error message for each <c>PodLogs</c> object that is ignored because it is
+    /// invalid.</param>
     public IReadOnlyDictionary<string, PodTarget> Find(LabelSets sets, out IReadOnlyList<string> unusable)
     {
         var (found, problems) = (new Dictionary<string, PodTarget>(StringComparer.Ordinal), new List<string>());

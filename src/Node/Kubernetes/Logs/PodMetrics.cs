@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary>What a component that reads logs of pods counts.</summary>
+/// <summary>The metrics of a component that reads pod logs.</summary>
 internal sealed class PodMetrics(NodeEvents events, string component)
 {
     private const string Id = "component_id";

@@ -6,14 +6,15 @@ using Weir.Protocol.Time;
 namespace Weir.Node.Kubernetes.Logs;
 
 /// <summary>Reads the runs of one container in order. After a restart, it finishes the previous run first, and reports
-/// the runs and rotated files that the kubelet does not have any more. For the loop of its tail only.</summary>
-/// <remarks>A restart shows in the pod's status. That can lag behind the kubelet, so a log that does not have the
-/// position is not read either until the previous run has been examined.</remarks>
+/// the runs and rotated files that the kubelet no longer has. Only its tail's loop may use it.</summary>
+/// <remarks>The pod's status shows a restart, but can lag behind the kubelet. So if a log lacks the last line that was
+/// read, it is not read until the previous run has been checked.</remarks>
 internal sealed class PodRuns(PodContext context, ContainerProgress progress, LogOutput output)
 {
     public static readonly LogTraits Traits = new(LogServer.Kubelet, IsTerminal: true) { Rotates = true };
 
-    /// <summary>After this many errors in a row, while the current log opens, the previous one is given up.</summary>
+    /// <summary>The previous run's log is abandoned after this many consecutive errors during which the current log was
+    /// readable.</summary>
     private const int PreviousFailuresMax = 3;
 
     private readonly ContainerLines _lines = output.Lines;
@@ -36,7 +37,7 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
     private bool IsInRun => _lines.Place.Latest > (_lines.Place.Run?.After ?? 0);
 
     /// <summary>Reads one connection to the latest run.</summary>
-    /// <param name="status">From just before; null if it is unknown.</param>
+    /// <param name="status">The container's status just before the read, or null if it is unknown.</param>
     /// <exception cref="IOException">A log cannot be read now.</exception>
     public async Task<ReadOutcome> ReadAsync(ContainerStatus? status, CancellationToken cancel)
     {
@@ -49,13 +50,14 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         return await _current.ReadAsync(Traits, gone => TryAccept(gone with { WasReadToEnd = wasReadToEnd }), cancel);
     }
 
-    /// <summary>The status has whole seconds.</summary>
+    /// <summary>Returns when the previous run ended, plus one second because the status has only whole
+    /// seconds.</summary>
     /// <returns>0 if no run has ended.</returns>
     private static long FindLastEnd(ContainerStatus status) => status.LastState?.Terminated?.FinishedAt is { } end
         ? UnixNanoseconds.Of(end) + UnixNanoseconds.PerSecond : 0;
 
-    /// <summary>While a container waits for its restart, the kubelet serves its last run as both the current and the
-    /// previous one.</summary>
+    /// <summary>Whether there is a distinct previous run. While a container waits for its restart, the kubelet serves
+    /// its last run as both the current and the previous one.</summary>
     private static bool HasPrevious(ContainerStatus status) =>
         status.RestartCount > 0 && status.State?.Waiting is null;
 
@@ -66,7 +68,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         return false;
     }
 
-    /// <summary>For a container without a position, or whose position names no run.</summary>
+    /// <summary>Determines the first run to read, for a container without a position or whose position names no
+    /// run.</summary>
     private async Task BeginAsync(ContainerStatus status, CancellationToken cancel)
     {
         var latest = _lines.Place.Latest;
@@ -102,8 +105,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         await EnterAsync(new PodRun(status.RestartCount, _lines.Place.Latest), cancel);
     }
 
-    /// <summary>The log does not have the position. Either the container has restarted, or the kubelet has rotated the
-    /// log.</summary>
+    /// <summary>Resolves a gap at the start of the log. Either the container has restarted, or the kubelet has rotated
+    /// the log.</summary>
     private async Task ExplainAsync(LogGap gap, CancellationToken cancel)
     {
         var since = _lines.Place.Latest + (IsInRun ? 0 : 1);
@@ -120,8 +123,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         _unexplained = null;
     }
 
-    /// <param name="hasPosition">The last line that was read belongs to that run.</param>
-    /// <returns>False if the kubelet does not have its log.</returns>
+    /// <param name="hasPosition">Whether the last line that was read belongs to the previous run.</param>
+    /// <returns>False if the kubelet does not have the previous run's log.</returns>
     private Task<bool> TryReadPreviousAsync(bool hasPosition, CancellationToken cancel) => TryAsync(async () =>
     {
         var ending = await _previous.ReadAsync(Traits with { Rotates = false }, gap =>
@@ -134,7 +137,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         return true;
     }, cancel);
 
-    /// <summary>A previous run that keeps failing must not hold up the current one.</summary>
+    /// <summary>Sends a request for the previous run. Returns false after repeated failures, so that they do not block
+    /// the current run.</summary>
     private async Task<bool> TryAsync(Func<Task<bool>> askPreviousAsync, CancellationToken cancel)
     {
         try

@@ -11,16 +11,17 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary>What all tails of one component share.</summary>
-/// <param name="FromEnd">Containers that were never read are read from now on.</param>
+/// <summary>The state and services that all pod tails of one component share.</summary>
+/// <param name="FromEnd">Whether containers without a position are read from the current time instead of from the
+/// start.</param>
 internal sealed record PodContext(
     IComponentHost Host, ISourcePositions Positions, KubernetesApi Api, PodMetrics Metrics,
     Func<IReadOnlyList<ILogsReceiver>> Receivers, bool FromEnd) : LogContext(Host, Positions, Receivers)
 {
-    /// <summary>By its key.</summary>
+    /// <summary>Returns the current target with this key, or null if there is none.</summary>
     public required Func<string, PodTarget?> Find { get; init; }
 
-    /// <summary>Of one container: each tail reads with a copy of its own.</summary>
+    /// <summary>The idle timer of one container. Each tail uses a copy of this context with its own timer.</summary>
     public LogSilence Silence { get; init; } = Api.CreateLogSilence();
 
     /// <summary>Whether the nodes of a cluster divide the containers among them.</summary>
@@ -29,7 +30,7 @@ internal sealed record PodContext(
     /// <summary>When the component first ran.</summary>
     public DateTimeOffset WatchedSince { get; init; }
 
-    /// <summary>Opens the log of the last run that has ended.</summary>
+    /// <summary>Whether requests are for the log of the container's previous run.</summary>
     public bool IsPrevious { get; init; }
 
     internal override OpenLogs Logs { get; } = new(Host, Positions, Losses.PodLogRemoved);
@@ -51,7 +52,8 @@ internal sealed record PodContext(
         }
     }
 
-    /// <summary>Without its name, a pod cannot be looked up. It counts as gone if it is no target.</summary>
+    /// <summary>Checks whether the container's pod was deleted. Without a name, the pod cannot be looked up, and counts
+    /// as deleted if it is not a target.</summary>
     internal override async Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel)
     {
         if (name.Split('/', ':') is not [var space, var podName, _]) return Find(id) is null;
@@ -72,14 +74,15 @@ internal sealed record PodContext(
     public static string PathOf(PodTarget target) => $"api/v1/namespaces/{target.Namespace}/pods/{target.Pod}";
 }
 
-/// <summary>The actor that reads the log of one container, from its last committed position on.</summary>
+/// <summary>Reads the log of one container of a pod, starting at its last committed position.</summary>
 /// <param name="changed">Called when <see cref="ContainerProgress.Problem"/> has changed.</param>
 internal sealed class PodTail(PodContext context, PodTarget target, Action changed)
 {
-    /// <summary>A server may stop sending without closing the connection: it is opened anew after this time.</summary>
+    /// <summary>The connection is reopened after this time, because a server may stop sending without closing
+    /// it.</summary>
     private static readonly TimeSpan ConnectionMax = TimeSpan.FromHours(1);
 
-    /// <summary>A container that is no target any more has this long to say its last.</summary>
+    /// <summary>How long a container's log is still read after it has stopped being a target.</summary>
     private static readonly TimeSpan LeaveTime = TimeSpan.FromSeconds(10);
 
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(30));
@@ -91,20 +94,20 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
 
     private readonly Signal _restarted = new();
     private string _containerId = target.ContainerId;
-    private volatile string? _readId; // of the run that the status named before the last read
-    private bool _isRunning; // when its fate was last looked up
+    private volatile string? _readId; // the container id in the status before the last read
+    private bool _isRunning; // as of the last FindFateAsync
     private bool _isReplaced; // another pod has taken the name, and its log is not this container's
     private long? _handedOverAt;
 
     private enum Fate : byte
     {
-        /// <summary>It runs, or may run again.</summary>
+        /// <summary>The container is running, or may run again.</summary>
         Open,
 
-        /// <summary>It will never run again. Its log is still there.</summary>
+        /// <summary>The container will never run again, but its log still exists.</summary>
         Over,
 
-        /// <summary>Its pod is gone, or another one has taken the name.</summary>
+        /// <summary>The pod was deleted, or replaced by another pod with the same name.</summary>
         Gone,
     }
 
@@ -115,8 +118,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
 
     public ContainerProgress Progress => _progress;
 
-    /// <summary>Lines that are read from now on get the new labels. A new run is read at once, because the kubelet
-    /// keeps only the last two.</summary>
+    /// <summary>Applies a changed target. Lines that are read from now on get the new labels. A new run is read at
+    /// once, because the kubelet keeps only the last two.</summary>
     public void Update(PodTarget latest)
     {
         _progress.Labels = new TailLabels(latest.Labels, null);
@@ -127,7 +130,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         _restarted.Set();
     }
 
-    /// <summary>Runs until the container has ended for good, or cancelled.</summary>
+    /// <summary>Runs until the container has ended permanently, or until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         await context.Host.Supervisor.CreateChild(target.Name, "container", $"{_source.Component}/{target.Key}")
@@ -135,8 +138,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         _progress.State = "ended";
     }
 
-    /// <summary>The container is no target any more. Returns when its tail may be cancelled. The connection to a
-    /// deleted pod is kept while it delivers lines, because no other one can be opened.</summary>
+    /// <summary>Waits until the tail of a container that is no longer a target may be cancelled. The connection to a
+    /// deleted pod is kept while it delivers lines, because it cannot be reopened.</summary>
     /// <returns>Whether the pod is gone; null if that is unknown.</returns>
     public async Task<bool?> WaitToLeaveAsync(CancellationToken cancel)
     {
@@ -170,7 +173,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                // It goes on from what is durable.
+                // The connection has reached its maximum age. Resume from the durable position.
             }
         }
     }
@@ -204,7 +207,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
                 if (ending != ReadOutcome.More)
                 {
                     if (fate == Fate.Open && (fate = await FindFateAsync(cancel)) == Fate.Over)
-                        continue; // once more: it may have written since the connection ended
+                        continue; // read once more, in case it wrote after the connection ended
                     if (fate != Fate.Open) break;
                 }
 
@@ -247,7 +250,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         }
     }
 
-    /// <summary>Between two runs, the error is routine: the runtime may have removed the last one.</summary>
+    /// <summary>Handles an error in the log's response. Between two runs it is routine, because the runtime may have
+    /// removed the last run.</summary>
     private async Task NoteErrorAsync(string error, CancellationToken cancel)
     {
         var failure = new IOException(error);
@@ -256,7 +260,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         Complain(failure);
     }
 
-    /// <summary>Only a container that does not run may lack a log.</summary>
+    /// <summary>Handles a missing log, which is a failure only if the container is running.</summary>
     private void NoteNoLog()
     {
         if (_isRunning) _progress.NoteFailure(Classify(new IOException("the server has no log for it")), false);
@@ -286,7 +290,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         }
         catch (KubernetesException)
         {
-            return null; // the log may be readable all the same
+            return null; // the log may still be readable
         }
     }
 

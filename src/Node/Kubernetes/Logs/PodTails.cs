@@ -6,12 +6,12 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary>Keeps one tail a container that is wanted.</summary>
-/// <param name="isOurs">Whether no other node of a cluster reads the log of a container.</param>
+/// <summary>Runs one tail for each selected container.</summary>
+/// <param name="isOurs">Returns whether a container is assigned to this Weir node.</param>
 /// <param name="changed">Called when <see cref="Faults"/> have changed.</param>
 internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs, Action changed)
 {
-    /// <summary>Other nodes may come and go.</summary>
+    /// <summary>How often the assignment of containers is checked, because other nodes may join and leave.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<string, Tail> _tails = new(StringComparer.Ordinal);
@@ -20,7 +20,7 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
     private volatile IReadOnlyList<PodTail> _shown = [];
     private IReadOnlyList<Fault> _faults = [];
 
-    /// <summary>Empty while all logs are read.</summary>
+    /// <summary>The problems of the tails. Empty while all logs can be read.</summary>
     public IReadOnlyList<Fault> Faults => Volatile.Read(ref _faults);
 
     public IReadOnlyList<TailStatus> Status => [.. _shown.Select(tail => tail.Status)];
@@ -29,11 +29,11 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         TimestampBacklog.Combine([.. _shown.Select(tail => (tail.Progress.Name, tail.Progress.Backlog))])
             with { Faults = context.Logs.FindNotes() };
 
-    /// <summary>The targets have changed.</summary>
+    /// <summary>Wakes the loop, so that it reconciles the tails with the targets.</summary>
     public void Look() => _look.Set();
 
     /// <summary>Runs until cancelled.</summary>
-    /// <param name="targets">The containers that are wanted as it stands, by key.</param>
+    /// <param name="targets">Returns the currently selected containers, by key.</param>
     public async Task RunAsync(Func<IReadOnlyDictionary<string, PodTarget>> targets, CancellationToken cancel)
     {
         var watchedSince = await PositionKeeper.ReadWatchedSinceAsync(context.Host, context.Positions, cancel);
@@ -66,7 +66,7 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
             if (isWanted) tail.Actor.Update(target!);
             else tail.Left.TrySetResult();
 
-            // One that has ended stays as long as its target: it is not read again.
+            // A finished tail is kept as long as its target exists, so that its log is not read again.
             if (!tail.Running.IsCompleted || (isWanted && tail.Actor.HasEnded)) continue;
             _tails.Remove(key);
         }
@@ -86,7 +86,7 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         var actor = new PodTail(shared, target, Look);
         var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var running = RunAsync(actor, left.Task, cancel);
-        // Once the task is complete, not before: the loop would miss its end until the next look.
+        // Wake the loop only after the task has completed, or it would miss the tail's end until its next check.
         _ = running.ContinueWith(_ => Look(), TaskScheduler.Default);
         return new Tail(actor, target.Name, left, running);
     }
@@ -101,7 +101,7 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         await stop.CancelAsync();
         await Task.WhenAll(reading, leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var isGone = leaving.IsCompletedSuccessfully ? await leaving : null;
-        // If that is unknown, the keeper decides.
+        // If it is unknown whether the pod is gone, the PositionKeeper closes the log later.
         var progress = actor.Progress;
         if (isGone == true) await context.Logs.CloseGoneAsync(progress.Id, progress.Runs.IsReadToEnd, cancel);
         else if (isGone == false) context.Logs.Close(progress.Id);

@@ -3,25 +3,26 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary>A container whose log is wanted.</summary>
-/// <param name="Key">The same for this container as long as its pod exists.</param>
-/// <param name="Uid">Of the pod: another one may take over its name.</param>
-/// <param name="Hash">Of the key, the same on all nodes.</param>
+/// <summary>A pod's container that is selected for reading.</summary>
+/// <param name="Key">Identifies the container for the lifetime of its pod.</param>
+/// <param name="Uid">The pod's UID, which distinguishes it from a later pod with the same name.</param>
+/// <param name="Hash">A hash of the key that is the same on all nodes.</param>
 internal sealed record PodTarget(
     string Key, string Namespace, string Pod, string Uid, string Container, LabelSet Labels, ulong Hash)
 {
     private const string Meta = "__meta_";
     private const string Kubernetes = "__meta_kubernetes_";
 
-    /// <summary>Changes with each run; "" if discovery does not tell.</summary>
+    /// <summary>The runtime's container id, which changes with each run. It is "" if discovery does not provide
+    /// it.</summary>
     public string ContainerId { get; init; } = "";
 
-    /// <summary>For people.</summary>
+    /// <summary>The display name, <c>NAMESPACE/POD:CONTAINER</c>.</summary>
     public string Name => $"{Namespace}/{Pod}:{Container}";
 
-    /// <param name="job">For a target without a label <c>job</c>.</param>
-    /// <param name="keepsMeta">Whether the labels of discovery go along with the lines, hidden.</param>
-    /// <returns>Null: it does not name a container.</returns>
+    /// <param name="job">The default for the <c>job</c> label.</param>
+    /// <param name="keepsMeta">Whether the lines keep discovery's <c>__meta_</c> labels.</param>
+    /// <returns>Null if the target does not name a container.</returns>
     public static PodTarget? Of(
         IReadOnlyDictionary<string, string> target, string job, LabelSets sets, bool keepsMeta = false)
     {

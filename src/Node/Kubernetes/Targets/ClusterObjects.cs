@@ -10,7 +10,7 @@ internal sealed class WatchedObjects<T>(IReadOnlyList<ObjectWatch<T>> watches)
 {
     public IEnumerable<T> All => watches.SelectMany(watch => watch.Objects);
 
-    /// <returns>Null: there is none, or it is not watched.</returns>
+    /// <returns>Null if the object does not exist or is not watched.</returns>
     public T? Find(string? @namespace, string? name)
     {
         foreach (var watch in watches)
@@ -19,8 +19,8 @@ internal sealed class WatchedObjects<T>(IReadOnlyList<ObjectWatch<T>> watches)
     }
 }
 
-/// <summary>What <c>discovery.kubernetes</c> watches of a cluster: the objects of its role, and those that their labels
-/// come from.</summary>
+/// <summary>The watches of one <c>discovery.kubernetes</c>: the objects of its role, and the related objects that
+/// supply labels.</summary>
 internal sealed class ClusterObjects
 {
     private const string Core = "api/v1";
@@ -29,7 +29,7 @@ internal sealed class ClusterObjects
     private readonly KubernetesTargetsOptions _options;
     private readonly IReadOnlyList<string> _namespaces;
     private readonly List<IObjectWatch> _watches = [];
-    private readonly Dictionary<IObjectWatch, string> _namespaceOf = []; // lacks watches of the whole cluster
+    private readonly Dictionary<IObjectWatch, string> _namespaceOf = []; // excludes cluster-wide watches
 
     public ClusterObjects(WatchPool pool, KubernetesTargetsOptions options)
     {
@@ -61,10 +61,10 @@ internal sealed class ClusterObjects
 
     public IReadOnlyList<IObjectWatch> Watches => _watches;
 
-    /// <summary>All objects are known: targets made before would lack labels.</summary>
+    /// <summary>Whether all objects have been listed. Targets created earlier would lack labels.</summary>
     public bool AreListed => _watches.TrueForAll(watch => watch.IsListed);
 
-    /// <summary>Why changes are not known now; empty while they are.</summary>
+    /// <summary>Why watches are failing. Empty if all of them work.</summary>
     public IReadOnlyList<Fault> Faults => _watches.ListFaults();
 
     /// <summary>Whether all watches that span the cluster are listed. The targets of every namespace need them.
@@ -75,11 +75,11 @@ internal sealed class ClusterObjects
     public HashSet<string> FindUnlisted() =>
         [.. _namespaceOf.Where(watch => !watch.Key.IsListed).Select(watch => watch.Value)];
 
-    /// <summary>Keeps all of them current until cancelled.</summary>
+    /// <summary>Runs all watches until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) =>
         Supervision.RunAllAsync(_watches.Select(Func<CancellationToken, Task> (watch) => watch.RunAsync), cancel);
 
-    /// <summary>Nothing, where the role does not need them.</summary>
+    /// <summary>Opens the watches for a resource, or none if the configured role does not need it.</summary>
     private WatchedObjects<T> Watch<T>(KubernetesRole role, string group, string resource, bool isNamespaced = true)
         where T : KubernetesObject
     {

@@ -12,7 +12,7 @@ internal sealed class EarlyPodLogs(LogFileSystem files, FileWatches? watches, Ac
     private Dictionary<string, IDisposable?> _watched = [];
 
     /// <param name="root">The folder in which new pods appear.</param>
-    /// <param name="pods">Those that may still become targets.</param>
+    /// <param name="pods">The folders of pods that may still become targets.</param>
     public void Follow(string root, List<PodFolder> pods)
     {
         var before = _watched;

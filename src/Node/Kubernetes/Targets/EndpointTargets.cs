@@ -2,8 +2,8 @@ using Weir.Node.Kubernetes.Api;
 
 namespace Weir.Node.Kubernetes.Targets;
 
-/// <summary>Targets of one object of endpoints, or of one slice: each address with each port. Pods behind them have a
-/// target for each of their other ports, too.</summary>
+/// <summary>Creates the targets of one Endpoints or EndpointSlice object, one for each address and port. The backing
+/// pods also get a target for each of their other ports.</summary>
 internal sealed class EndpointTargets(ClusterObjects objects, ObjectTargets related)
 {
     private readonly Dictionary<string, (Pod Pod, HashSet<int> Ports)> _pods = new(StringComparer.Ordinal);

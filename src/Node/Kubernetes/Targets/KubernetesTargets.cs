@@ -9,8 +9,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Targets;
 
-/// <summary><c>discovery.kubernetes</c>: targets made of the objects of a cluster, current within a second. While its
-/// API does not answer, the last targets stay.</summary>
+/// <summary>Runs <c>discovery.kubernetes</c>: exports the objects of a cluster as targets, and updates them within a
+/// second. While the API is unreachable, the last targets are kept.</summary>
 /// <param name="open">Opens the API that the options name.</param>
 internal sealed class KubernetesTargets(
     IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open)
@@ -29,10 +29,10 @@ internal sealed class KubernetesTargets(
     /// <inheritdoc/>
     public override object? Status => Volatile.Read(ref _exported)?.Targets;
 
-    /// <summary>That of the node's file sources.</summary>
+    /// <summary>The file system that the node's file sources use.</summary>
     public LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
 
-    /// <summary>Null: the folders of pod logs are only polled.</summary>
+    /// <summary>If null, the folders of pod logs are polled instead of watched.</summary>
     public FileWatches? Watches { get; init; }
 
     public SourceProgress ReadProgress() => new([], null) { Faults = _gaps.FindFaults() };
@@ -45,9 +45,9 @@ internal sealed class KubernetesTargets(
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(KubernetesTargetsOptions options, CancellationToken cancel)
     {
-        // Until the first list there is nothing: what refers to the targets can be evaluated at once.
+        // Export no targets until the first list, so that dependent components can be evaluated at once.
         if (_exported is null) Publish(DiscoveredTargets.None);
-        // A new list, because the pods that new selectors leave out are not deleted.
+        // Start a new pod list, so that pods which new selectors exclude do not count as deleted.
         _pods = options.Role == KubernetesRole.Pod ? new PodList(Time) : null;
         return _arguments.ReplaceAsync(options, goesOn: false);
     }
@@ -80,7 +80,8 @@ internal sealed class KubernetesTargets(
             var withLogs = folders?.Review(objects.Pods.All, targets, isCurrent) ?? [];
             if (objects.IsClusterListed)
             {
-                // An unlisted namespace blocks no other. It is not empty either, so it keeps its targets over a reload.
+                // A namespace that is not listed yet does not block the others. It keeps its previous targets, for
+                // example across a reload.
                 var unlisted = objects.FindUnlisted();
                 var found = targets.Of(options.Role, LabelSelector.All).Concat(withLogs)
                     .Select(target => target.Labels);

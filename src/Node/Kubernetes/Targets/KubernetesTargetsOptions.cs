@@ -70,7 +70,7 @@ public sealed record KubernetesTargetsOptions : IValidated
         || (role == KubernetesRole.Node && AttachMetadata.Node
             && Role is KubernetesRole.Pod or KubernetesRole.Endpoints or KubernetesRole.EndpointSlice);
 
-    /// <summary>A pod that a selector leaves out would look deleted.</summary>
+    /// <summary>Whether no selector excludes a pod of this node. An excluded pod would look deleted.</summary>
     private bool ListsAllPodsOfNode() =>
         Role == KubernetesRole.Pod && Namespaces.Names.Count == 0 && !Namespaces.OwnNamespace
         && Selectors.All(selector => selector.Label.Length == 0 && !selector.Field.Contains(',')
@@ -109,7 +109,7 @@ public sealed record NamespacesOptions
     public bool OwnNamespace { get; init; }
 }
 
-/// <summary><c>selectors</c> selects among the objects of a role.</summary>
+/// <summary><c>selectors</c> filters the objects of a role.</summary>
 public sealed record SelectorOptions
 {
     /// <summary>Role of the objects.</summary>

@@ -17,10 +17,10 @@ internal sealed class MetaLabels
 
     public IReadOnlyDictionary<string, string> Labels => _labels;
 
-    /// <summary>Those of one more target of the same object.</summary>
+    /// <summary>Copies the labels, to build another target of the same object.</summary>
     public MetaLabels Copy() => new(this);
 
-    /// <param name="name">Without <c>__meta_kubernetes_</c>.</param>
+    /// <param name="name">The label's name without the prefix <c>__meta_kubernetes_</c>.</param>
     public MetaLabels Set(string name, string? value)
     {
         if (!string.IsNullOrEmpty(value)) _labels[Prefix + name] = value;
@@ -32,14 +32,14 @@ internal sealed class MetaLabels
 
     public MetaLabels Set(string name, int? value) => Set(name, value?.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>A label that is none of the cluster's, such as <c>instance</c>.</summary>
+    /// <summary>Sets a label without the Kubernetes prefix, such as <c>instance</c>.</summary>
     public MetaLabels SetPlain(string name, string value)
     {
         _labels[name] = value;
         return this;
     }
 
-    /// <param name="port">Null: whoever scrapes has to add one.</param>
+    /// <param name="port">If null, the address has no port, and the scrape configuration must add one.</param>
     public MetaLabels SetAddress(string host, int? port)
     {
         if (port is null) return SetPlain("__address__", host);
@@ -47,8 +47,9 @@ internal sealed class MetaLabels
         return SetPlain("__address__", string.Create(CultureInfo.InvariantCulture, $"{name}:{port}"));
     }
 
-    /// <summary>Name, labels and annotations of an object.</summary>
-    /// <param name="kind">As in <c>pod_label_app</c>.</param>
+    /// <summary>Adds the namespace, name, labels and annotations of an object.</summary>
+    /// <param name="kind">The part of the label names that identifies the object, such as <c>pod</c> in
+    /// <c>pod_label_app</c>.</param>
     public MetaLabels SetObject(string kind, ObjectMetadata about)
     {
         Set("namespace", about.Namespace);
@@ -56,7 +57,7 @@ internal sealed class MetaLabels
         return SetMaps(kind, about);
     }
 
-    /// <summary>Labels and annotations of an object.</summary>
+    /// <summary>Adds the labels and annotations of an object.</summary>
     public MetaLabels SetMaps(string kind, ObjectMetadata about)
     {
         SetMap(kind, "label", about.Labels);
@@ -67,7 +68,7 @@ internal sealed class MetaLabels
     private void SetMap(string kind, string what, IReadOnlyDictionary<string, string>? map)
     {
         if (map is null) return;
-        // In order: of two names that are sanitised to the same one, the same one wins every time.
+        // Sorted, so that the result is deterministic when two names are sanitised to the same label.
         foreach (var (name, value) in map.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             var clean = ForeignNames.Sanitise(name);

@@ -6,11 +6,12 @@ namespace Weir.Node.Kubernetes.Targets;
 /// <summary>Makes targets of the objects of a cluster, with the labels that Prometheus gives them.</summary>
 internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOptions attached)
 {
-    // In this order the first address that a node has is its target's.
+    // A node's target uses the first of these address types that the node has.
     private static readonly string[] NodeAddresses =
         ["InternalIP", "InternalDNS", "ExternalIP", "ExternalDNS", "LegacyHostIP", "Hostname"];
 
-    /// <param name="selector">Selects the objects by their labels; endpoints by those of their service.</param>
+    /// <param name="selector">Selects objects by their labels. Endpoints are selected by the labels of their
+    /// Service.</param>
     public IEnumerable<MetaLabels> Of(KubernetesRole role, LabelSelector selector)
     {
         return role switch
@@ -32,13 +33,13 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
             selector.Matches(objects.Services.Find(endpoints.Metadata.Namespace, name)?.Metadata.Labels);
     }
 
-    /// <summary>A pod has no address while it starts, and after it was evicted.</summary>
+    /// <summary>Whether the pod has an IP address. It has none while it starts, and after an eviction.</summary>
     public static bool HasAddress(Pod pod) => !string.IsNullOrEmpty(pod.Status?.PodIp);
 
     public IEnumerable<MetaLabels> OfPod(Pod pod)
     {
         var ip = pod.Status?.PodIp ?? "";
-        // So a selector of nodes selects their pods.
+        // Skip pods on unwatched nodes, so that a node selector also selects the pods.
         if (attached.Node && objects.Nodes.Find("", pod.Spec?.NodeName) is null) yield break;
         var common = AddNamespace(PodLabels.AddTo(new MetaLabels(), pod), pod.Metadata.Namespace);
         AddNode(common, pod.Spec?.NodeName);
@@ -51,7 +52,7 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
         }
     }
 
-    /// <summary>Adds labels of the namespace, where they are wanted.</summary>
+    /// <summary>Adds the namespace's labels if <c>attach_metadata</c> enables them.</summary>
     public MetaLabels AddNamespace(MetaLabels labels, string name)
     {
         if (attached.Namespace && objects.Namespaces.Find("", name) is { } found)
@@ -59,7 +60,7 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
         return labels;
     }
 
-    /// <summary>Adds labels of the node, where they are wanted.</summary>
+    /// <summary>Adds the node's labels if <c>attach_metadata</c> enables them.</summary>
     public MetaLabels AddNode(MetaLabels labels, string? name)
     {
         if (attached.Node && objects.Nodes.Find("", name) is { } found) labels.SetObject("node", found.Metadata);

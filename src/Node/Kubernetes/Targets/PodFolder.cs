@@ -13,7 +13,8 @@ internal sealed record PodFolder(string FullName, string Namespace, string Name,
 {
     private readonly HashSet<string> _positioned = [];
 
-    /// <summary>A hash has no dashes.</summary>
+    /// <summary>Whether this is a static pod. Its folder has a hash in place of the UID, and a hash has no
+    /// dashes.</summary>
     public bool IsStatic => !Uid.Contains('-');
 
     public static PodFolder? Parse(string path) =>
@@ -53,7 +54,8 @@ internal sealed record PodFolder(string FullName, string Namespace, string Name,
         return unread;
     }
 
-    /// <summary>Creates a target for each container, with the labels that names can tell.</summary>
+    /// <summary>Creates a target for each container, with the labels that can be derived from the folder
+    /// names.</summary>
     public List<MetaLabels> CreateTargets(List<UnreadLog> logs, string? node)
     {
         var workload = PodNames.GetWorkload(Name);

@@ -7,8 +7,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Targets;
 
-/// <summary>Finds the pods that have logs on this node, but that Prometheus' rules would not make targets: those
-/// without an address, and deleted ones. The kubelet keeps the logs of those for up to a minute.</summary>
+/// <summary>Finds the pods that have logs on this node, but that Prometheus' rules would not make targets: pods without
+/// an address, and deleted pods. The kubelet keeps a deleted pod's logs for up to a minute.</summary>
 internal sealed class PodLogFolders(
     PodLogFolderOptions options, ISourcePositions positions, SourceGaps gaps, EarlyPodLogs early, LogFileSystem files,
     TimeProvider time)
@@ -16,7 +16,8 @@ internal sealed class PodLogFolders(
     /// <summary>How often the folders are listed, and how long the API may lag behind a new one.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
-    /// <summary>The kubelet starts a pod before it reports the address, or a static pod at all.</summary>
+    /// <summary>How long a new pod may take to show up fully in the API. The kubelet starts a pod before it reports its
+    /// address, and a static pod before it reports it at all.</summary>
     private static readonly TimeSpan StartDelayMax = TimeSpan.FromMinutes(1);
 
     private const string HashAnnotation = "kubernetes.io/config.hash";
@@ -49,7 +50,7 @@ internal sealed class PodLogFolders(
         }
 
         var undecided = _folders.Values.Where(folder => IsUndecided(folder, isCurrent)).ToList();
-        // While the API is unreachable, no decision is in sight for an unknown pod.
+        // While the API is unreachable, an unknown pod may stay undecided indefinitely, so its logs are not kept open.
         var awaited = undecided.Where(folder => folder.Pod is not null || isCurrent);
         early.Follow(options.Directory, [.. awaited.Select(folder => folder.Logs)]);
         // A deleted folder leaves the listing when its logs are released.
@@ -57,7 +58,7 @@ internal sealed class PodLogFolders(
         return found;
     }
 
-    /// <summary>Whether the pod is no target, and may still become one.</summary>
+    /// <summary>Whether the pod is not a target yet, but may still become one.</summary>
     private bool IsUndecided(Folder folder, bool isCurrent) => folder.Pod is null
         ? folder.Targets is null && (!isCurrent || IsNew(folder))
         : _listed.ContainsKey(folder.Logs.Uid) && !ObjectTargets.HasAddress(folder.Pod)
@@ -67,7 +68,8 @@ internal sealed class PodLogFolders(
     private static string GetFolderUid(Pod pod) =>
         pod.Metadata.Annotations?.GetValueOrDefault(HashAnnotation) ?? pod.Metadata.Uid;
 
-    /// <summary>Rules may copy the address to a label, so the first lines of a starting pod wait for it.</summary>
+    /// <summary>Whether a starting pod may still get an address. Its first lines wait for it, because rules may copy it
+    /// to a label.</summary>
     private bool MayGetAddress(Pod pod, Folder folder) =>
         pod.Status?.Phase is not ("Succeeded" or "Failed") && IsNew(folder);
 
@@ -82,7 +84,7 @@ internal sealed class PodLogFolders(
         if (paths is null) return;
         foreach (var (path, folder) in _folders.Where(known => !paths.Contains(known.Key)).ToList())
         {
-            // It came and went while the API was unreachable.
+            // The pod was created and deleted while the API was unreachable.
             if (folder.Pod is null && folder.Targets is null && folder.Unread.Count > 0) ReportGap(folder);
             _folders.Remove(path);
         }
@@ -90,7 +92,7 @@ internal sealed class PodLogFolders(
         foreach (var path in paths.Where(path => !_folders.ContainsKey(path)))
         {
             if (PodFolder.Parse(path) is not { } logs) continue;
-            // The API is listed after the start, so it knows every living pod whose folder is older.
+            // The API is listed after Weir starts, so it already has every live pod whose folder the first scan finds.
             var wait = _hasScanned ? Period : TimeSpan.Zero;
             _folders[path] = new Folder(logs, time.GetTimestamp(), logs.IsStatic ? StartDelayMax : wait);
         }
@@ -126,13 +128,15 @@ internal sealed class PodLogFolders(
     /// <param name="Wait">If the API has not listed its pod after this time, the pod is gone.</param>
     private sealed record Folder(PodFolder Logs, long FoundAt, TimeSpan Wait)
     {
-        /// <summary>As the API last listed it; null if it never did.</summary>
+        /// <summary>The pod as the API last listed it, or null if it was never listed.</summary>
         public Pod? Pod { get; set; }
 
-        /// <summary>Of an unknown pod: the logs that were last seen without a position.</summary>
+        /// <summary>For a pod that the API never listed: its logs that had no position when they were last
+        /// checked.</summary>
         public List<UnreadLog> Unread { get; set; } = [];
 
-        /// <summary>Of an unknown pod; null until it is read or reported.</summary>
+        /// <summary>The targets of a pod that the API never listed. Null until its logs are selected for reading or
+        /// reported as a gap.</summary>
         public List<MetaLabels>? Targets { get; set; }
     }
 }
