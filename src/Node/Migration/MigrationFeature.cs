@@ -9,7 +9,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Migration;
 
-/// <summary>The way from Promtail and Alloy to Weir, and back.</summary>
+/// <summary>Registers the commands and routes for migrating from Promtail and Alloy to Weir, and back.</summary>
 internal static class MigrationFeature
 {
     public static IEnumerable<Command> CreateCommands() =>

@@ -22,7 +22,7 @@ internal sealed class ConfigurationCopy
     private readonly Dictionary<NamedPath, List<string>> _named;
     private readonly SortedDictionary<string, byte[]> _contents = new(StringComparer.Ordinal);
 
-    /// <param name="folder">Gets the copies.</param>
+    /// <param name="folder">The folder that receives the copies.</param>
     public ConfigurationCopy(TakenProcess old, NodeSnapshot node, string folder)
     {
         _old = old;
@@ -50,7 +50,7 @@ internal sealed class ConfigurationCopy
     /// <summary>All files that the configuration names.</summary>
     public IEnumerable<string> NamedFiles => _named.Values.SelectMany(files => files);
 
-    /// <summary>The originals of the copies.</summary>
+    /// <summary>The original paths of the copied files.</summary>
     public IReadOnlyCollection<string> Copied => _contents.Keys;
 
     public PathMap Paths { get; } = new();
@@ -58,13 +58,13 @@ internal sealed class ConfigurationCopy
     /// <summary>Null if the configuration comes from a server, or from <c>--config.host-dir</c>.</summary>
     public string? NewConfiguration => _configuration is null ? null : GetNewPath(_configuration);
 
-    /// <summary>The configuration and its modules.</summary>
+    /// <summary>The texts of the configuration and its modules.</summary>
     public IEnumerable<string> Sources =>
         _contents.Where(file => IsSource(file.Key)).Select(file => Encoding.UTF8.GetString(file.Value));
 
-    /// <summary>Decides what to copy, and reads it. The old process has to run.</summary>
-    /// <param name="unreadable">What <c>weir.service</c> cannot read.</param>
-    /// <returns>The files that stay, and to which the service needs access.</returns>
+    /// <summary>Decides which files to copy, and reads them. The old process must be running.</summary>
+    /// <param name="unreadable">The paths that <c>weir.service</c> cannot read.</param>
+    /// <returns>The files that stay in place, but that <c>weir.service</c> cannot read.</returns>
     public async Task<List<string>> ReadAsync(IReadOnlySet<string> unreadable)
     {
         foreach (var file in _configuration is null ? [] : _old.Configuration.Files)
@@ -111,8 +111,8 @@ internal sealed class ConfigurationCopy
     public string GetNewPath(string path) => PathMap.IsWithin(path, _configurationFolder)
         ? _folder + path[_configurationFolder.Length..] : $"{_folder}/files{path}";
 
-    /// <returns>Computed paths that came out wrong: originals that a node still names, and logs that have followed a
-    /// variable to the folder of the copies.</returns>
+    /// <returns>The computed paths that are wrong after the move: originals that the node still uses, and log paths
+    /// that a rewritten variable has redirected to the folder of the copies.</returns>
     public List<string> ListMisplaced(NodeSnapshot node) =>
     [
         .. node.Named.Where(name => _named.GetValueOrDefault(name, []).Exists(_contents.ContainsKey))
@@ -141,7 +141,7 @@ internal sealed class ConfigurationCopy
         Paths.Add(name.Text, GetNewPath(path));
         if (_texts.Exists(text => PathMap.Mentions(text, name.Text))) return;
 
-        // The path is put together, as in ${CREDENTIALS_DIRECTORY}/password.
+        // The configuration composes the path, as in ${CREDENTIALS_DIRECTORY}/password, so map its folder too.
         var folder = Path.GetDirectoryName(path)!;
         if (folder != "/") Paths.Add(folder, GetNewPath(folder));
     }

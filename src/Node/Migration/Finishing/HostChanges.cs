@@ -2,7 +2,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Migration.Finishing;
 
-/// <summary>Changes to this host, each with the step that undoes it.</summary>
+/// <summary>Applies changes to this host, and records how to undo each of them.</summary>
 internal sealed class HostChanges
 {
     public const UnixFileMode Public = WholeFile.Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
@@ -16,7 +16,8 @@ internal sealed class HostChanges
         return isDone ? text : throw new IOException($"{program} failed: {text}");
     }
 
-    /// <summary>Call it before the change, so that a change that fails halfway is undone too.</summary>
+    /// <summary>Registers an undo step. Call it before the change, so that a change that fails halfway is undone
+    /// too.</summary>
     public void AddUndo(Func<Task> undo) => _undo.Push(undo);
 
     /// <summary>Creates or replaces a file.</summary>

@@ -6,7 +6,8 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Migration.Finishing;
 
 /// <summary>Names the access that <c>weir.service</c> lacks, and the commands that grant it.</summary>
-/// <remarks>None restarts it: it would start with its own configuration, beside the old unit.</remarks>
+/// <remarks>None of the commands restarts <c>weir.service</c>, because it would run with its own configuration beside
+/// the old unit.</remarks>
 internal static class MissingAccess
 {
     private const int ShownMax = 10;
@@ -36,7 +37,8 @@ internal static class MissingAccess
         string.Join('\n', lines.Take(ShownMax).Select(line => $"  {Readable.Line(line)}"))
         + (lines.Count > ShownMax ? $"\n  and {lines.Count - ShownMax} more" : "");
 
-    /// <summary>Prefers groups, which grant the least and survive the rotation of a log.</summary>
+    /// <summary>Chooses how to grant access to a file. It prefers group membership, which grants the least and survives
+    /// log rotation.</summary>
     private static string ChooseGrant(string path, UserNames names)
     {
         var real = FileOwnership.Find(path)?.RealPath ?? path;

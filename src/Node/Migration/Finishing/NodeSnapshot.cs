@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Migration.Finishing;
 
 /// <summary>A file, folder or glob in the arguments of a component.</summary>
-/// <param name="Text">As the argument has it, so it may be relative.</param>
+/// <param name="Text">The path as it is written in the argument, so it may be relative.</param>
 /// <param name="IsUpdated">Another program usually rewrites it, as with targets or a GeoIP database.</param>
 internal sealed record NamedPath(string Text, bool IsUpdated = false);
 
@@ -17,7 +17,8 @@ internal sealed class NodeSnapshot
 {
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(30);
 
-    /// <summary>The faults that another user or sandbox can cause. An endpoint's outage is none of them.</summary>
+    /// <summary>The faults that a different user or sandbox can cause. They do not include an endpoint's
+    /// outage.</summary>
     private static readonly FaultKind[] AccessFaults =
     [
         FileFaults.Denied, FileFaults.FolderUnreadable, FileFaults.Skipped, FileFaults.Hidden, FileFaults.Unreadable,
@@ -74,7 +75,8 @@ internal sealed class NodeSnapshot
         }
     }
 
-    /// <summary>A fault that the node had before the move is no reason to undo it.</summary>
+    /// <summary>Lists the faults that the node did not have before the move. Only those are a reason to undo
+    /// it.</summary>
     public List<ReportedFault> ListNewFaults(NodeSnapshot before) => Faults.FindAll(fault => !before.Faults.Exists(
         known => known.Component == fault.Component && known.Code == fault.Code));
 

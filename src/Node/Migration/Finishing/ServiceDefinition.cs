@@ -9,13 +9,14 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Migration.Finishing;
 
 /// <summary>The drop-in and the environment file with which <c>weir.service</c> runs the old unit's command.</summary>
-/// <param name="configuration">Its new path; null if the old flags still name it.</param>
+/// <param name="configuration">The configuration's new path, or null if the old flags still apply.</param>
 /// <param name="variables">From <see cref="SelectVariables"/>.</param>
 /// <seealso href="docs/formats/local-service.md"/>
 internal sealed partial class ServiceDefinition(
     RunningCommand old, NodeSettings settings, string? configuration, IReadOnlyDictionary<string, string> variables)
 {
-    /// <summary>It sorts before the <c>override.conf</c> of <c>systemctl edit</c>.</summary>
+    /// <summary>The path of the drop-in. Its name sorts before the <c>override.conf</c> of <c>systemctl
+    /// edit</c>.</summary>
     public const string DropIn = $"{Installation.UnitFolder}/weir.service.d/10-takeover.conf";
 
     public const string EnvironmentFile = "/etc/weir/takeover.env";
@@ -26,14 +27,16 @@ internal sealed partial class ServiceDefinition(
     /// <summary>The configuration is in Promtail's format, and so has a positions file.</summary>
     public bool HasPositionsFile { get; init; }
 
-    /// <summary>Alloy's unit sets it to <c>%H</c>, which has to stay right on a clone of this machine.</summary>
+    /// <summary>Whether <c>HOSTNAME</c> is this machine's name. Alloy's unit sets it to <c>%H</c>, which must stay
+    /// correct on a clone of the machine.</summary>
     private bool FollowsHostName => variables.GetValueOrDefault(HostName) == Dns.GetHostName();
 
-    /// <summary>Leaves out what systemd or Weir set for one run.</summary>
+    /// <summary>Returns the command's variables without those that systemd or Weir set for a single run.</summary>
     public static Dictionary<string, string> ListLastingVariables(RunningCommand command) =>
         command.Variables.Where(variable => !OfOneRun().IsMatch(variable.Key)).ToDictionary();
 
-    /// <summary>Also leaves out what describes the old user and unit, unless the configuration uses it.</summary>
+    /// <summary>Like <see cref="ListLastingVariables"/>, but also omits the variables that describe the old user and
+    /// unit, unless the configuration uses them.</summary>
     public static Dictionary<string, string> SelectVariables(RunningCommand command, IReadOnlyList<string> sources) =>
         ListLastingVariables(command).Where(variable => !OfOldUnit().IsMatch(variable.Key)
             || sources.Any(text => Regex.IsMatch(text, $"[${{\"]{variable.Key}\\b"))).ToDictionary();
@@ -60,7 +63,8 @@ internal sealed partial class ServiceDefinition(
         return string.Join('\n', lines) + "\n";
     }
 
-    /// <remarks>The flags are here, because one can contain a password, and every user can read a drop-in.</remarks>
+    /// <remarks>The flags go into this file because one may contain a password, and every user can read a
+    /// drop-in.</remarks>
     public string ComposeEnvironment(PathMap paths)
     {
         var flags = ListKeptFlags().Select(paths.Apply).ToList();

@@ -8,8 +8,8 @@ namespace Weir.Node.Migration.Finishing;
 /// The original stays until the move is verified, so that a power cut leaves a whole storage.</summary>
 internal sealed class StorageTransfer(TakenProcess old)
 {
-    /// <summary>Has the positions files of Promtail or Alloy. A source that has been quiet since the takeover may have
-    /// no other position.</summary>
+    /// <summary>The folder for the positions files of Promtail or Alloy. A source that has been quiet since the
+    /// takeover may have no other position.</summary>
     public const string PositionsFolder = $"{StorageFolder.OfService}/takeover";
 
     public const string PromtailPositions = $"{PositionsFolder}/positions.yaml";
@@ -19,13 +19,16 @@ internal sealed class StorageTransfer(TakenProcess old)
 
     private readonly Dictionary<string, byte[]> _positions = [];
 
-    /// <summary>Has what <c>weir.service</c> had stored earlier; null if it had nothing.</summary>
+    /// <summary>The folder to which the earlier data of <c>weir.service</c> was moved, or null if it had
+    /// none.</summary>
     public string? SetAside { get; private set; }
 
-    /// <summary>A Promtail that runs as root with its positions in <c>/var/lib</c> already stores there.</summary>
+    /// <summary>Whether the old storage already is the target, as for a Promtail that runs as root with its positions
+    /// in <c>/var/lib</c>.</summary>
     private bool IsInPlace => old.Storage == _target;
 
-    /// <summary>The old process has to run, because the files may be in its private <c>/tmp</c>.</summary>
+    /// <summary>Reads the positions files. The old process must be running, because they may be in its private
+    /// <c>/tmp</c>.</summary>
     public async Task ReadPositionsAsync()
     {
         if (old.Configuration.PositionsFile is { } file) await ReadAsync(file, PromtailPositions);
@@ -92,7 +95,8 @@ internal sealed class StorageTransfer(TakenProcess old)
         SetAside = folder;
     }
 
-    /// <summary>The new service has read, received and sent lines, so the original is out of date.</summary>
+    /// <summary>Undoes the move by copying the storage back. The original is out of date, because the new service has
+    /// already read, received and sent lines.</summary>
     private async Task MoveBackAsync()
     {
         try

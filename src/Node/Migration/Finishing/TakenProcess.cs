@@ -35,10 +35,10 @@ internal sealed class TakenProcess
 
     public NodeSettings Settings { get; }
 
-    /// <summary>As it is on disk now.</summary>
+    /// <summary>The configuration as it is on disk now.</summary>
     public ReadConfiguration Configuration { get; }
 
-    /// <summary>The storage folder, without links.</summary>
+    /// <summary>The storage folder, with symbolic links resolved.</summary>
     public string Storage { get; }
 
     /// <summary>The user and group, as <c>chown</c> takes them.</summary>
@@ -48,8 +48,10 @@ internal sealed class TakenProcess
 
     private string Group => _status["Gid"][0];
 
-    /// <summary>Also gives this process the service's environment and working directory.</summary>
-    /// <exception cref="IOException">The unit has no such process, or it could not start again.</exception>
+    /// <summary>Finds the Weir process of a unit, and gives this process the same environment and working
+    /// directory.</summary>
+    /// <exception cref="IOException">The unit does not run Weir, or its storage, command line or configuration is
+    /// unusable.</exception>
     public static TakenProcess Adopt(ServiceUnit unit)
     {
         var process = unit.ListProcesses().FirstOrDefault(candidate => StopReceipt.FindSpool(candidate) is not null)
@@ -84,7 +86,8 @@ internal sealed class TakenProcess
         return isRead ? Convert.FromBase64String(text) : null;
     }
 
-    /// <summary>A unit file that starts this process again. The takeover's drop-in has the command.</summary>
+    /// <summary>Composes a unit file that can start this process again. The takeover's drop-in supplies the
+    /// command.</summary>
     public string ComposeUnit(string environmentFile)
     {
         var ambient = ReadCapabilities("CapAmb");

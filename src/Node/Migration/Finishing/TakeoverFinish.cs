@@ -79,7 +79,7 @@ internal sealed partial class TakeoverFinish
     private static string DescribeRetry(ForeignService service) =>
         $"When that is fixed, repeat: weir takeover {service.Name} --finish";
 
-    /// <summary>Checks and reads all that it can while the old unit still runs.</summary>
+    /// <summary>Runs all checks and reads all files that it can while the old unit is still running.</summary>
     private static async Task<TakeoverFinish> PrepareAsync(ForeignService service)
     {
         await HostChanges.RunAsync("systemctl", "daemon-reload");
@@ -208,7 +208,7 @@ internal sealed partial class TakeoverFinish
         File.Delete(StandInEnvironment);
         _ = await _service.UninstallAsync();
         await _storage.DeleteOriginalAsync();
-        // Otherwise somebody would edit it, and wonder why nothing changes.
+        // Rename the packaged configuration, so that nobody edits it and wonders why nothing changes.
         var unused = $"{PackagedConfiguration}.unused";
         if (File.Exists(PackagedConfiguration) && !File.Exists(unused)) File.Move(PackagedConfiguration, unused);
     }

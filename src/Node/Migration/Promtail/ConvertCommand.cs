@@ -8,15 +8,14 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Migration.Promtail;
 
-/// <summary>
-/// <c>weir convert --from promtail FILE|-</c>: the same configuration in the configuration language, and what of it has
-/// no equivalent. Exit code 1 when something would be lost, unless <c>-b</c> is given.
-/// </summary>
+/// <summary><c>weir convert --from promtail FILE|-</c>: converts a Promtail configuration to Alloy syntax, and reports
+/// the parts that have no equivalent. The exit code is 1 if something would be lost, unless <c>-b</c> is
+/// given.</summary>
 internal static class ConvertCommand
 {
     private const string StandardStream = "-";
 
-    // A configuration may hold passwords: others may read the result only where they may read what it was made of.
+    // A configuration may hold passwords. The output gets the input file's mode, or is private for standard input.
     private const UnixFileMode ModeOfStandardInput = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     public static Command Create()

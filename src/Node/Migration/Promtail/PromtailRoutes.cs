@@ -9,8 +9,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Migration.Promtail;
 
-/// <summary>Promtail's <c>/targets</c> and <c>/service-discovery</c>: pages for browsers, JSON for everybody
-/// else; and <c>/config</c>.</summary>
+/// <summary>Serves Promtail's <c>/targets</c> and <c>/service-discovery</c>, as HTML for browsers and as JSON for other
+/// clients, and its <c>/config</c>.</summary>
 /// <param name="file">Promtail's file without secrets.</param>
 internal sealed class PromtailRoutes(Func<IReadOnlyList<ComponentState>> components, Func<string> file) : IAdminRoutes
 {
@@ -22,7 +22,7 @@ internal sealed class PromtailRoutes(Func<IReadOnlyList<ComponentState>> compone
         routes.MapGet("/service-discovery", context => AnswerAsync(context, "Service discovery", Discovered()));
     }
 
-    /// <summary>What sources read.</summary>
+    /// <summary>Lists each log source with the targets that it reads.</summary>
     private IEnumerable<PromtailJob> Targets() => components()
         .Where(component => component.Status is not null
             && component.Name.StartsWith("loki.source.", StringComparison.Ordinal))
@@ -30,7 +30,7 @@ internal sealed class PromtailRoutes(Func<IReadOnlyList<ComponentState>> compone
             component.Id, component.Health.State == HealthState.Healthy, component.Health.Message,
             JsonSerializer.SerializeToElement(component.Status!, JsonText.TypeOf<object>())));
 
-    /// <summary>What discoveries and their rules pass on.</summary>
+    /// <summary>Lists each discovery and relabel component with the targets that it exports.</summary>
     private IEnumerable<PromtailJob> Discovered() => components()
         .Where(component => component.Exports is not null
             && (component.Name == "local.file_match"
@@ -67,7 +67,8 @@ internal sealed class PromtailRoutes(Func<IReadOnlyList<ComponentState>> compone
         return context.Response.WriteAsync(page.ToString(), context.RequestAborted);
     }
 
-    /// <summary>A line a target, or a value of one that has no list.</summary>
+    /// <summary>Returns the table rows for a JSON value: one for each target in a list, and one for each other
+    /// value.</summary>
     private static IEnumerable<string> RowsOf(JsonElement element) => element.ValueKind switch
     {
         JsonValueKind.Array => element.EnumerateArray().Select(TextOf),

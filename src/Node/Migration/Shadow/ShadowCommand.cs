@@ -8,7 +8,8 @@ using Weir.Routing.Delivery.Auditing;
 
 namespace Weir.Node.Migration.Shadow;
 
-/// <summary><c>weir shadow</c> compares a configuration with the program that still runs.</summary>
+/// <summary><c>weir shadow</c> compares the output of a configuration with that of a running Promtail or
+/// Alloy.</summary>
 internal static class ShadowCommand
 {
     private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(4);

@@ -10,26 +10,27 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Migration.Shadow;
 
-/// <summary>How what would be pushed to an endpoint for a tenant differs from what is there.</summary>
+/// <summary>The differences, for one endpoint and tenant, between the lines that Weir would push and those that are
+/// stored there.</summary>
 /// <param name="Endpoint">Scheme, host and port.</param>
-/// <param name="Lines">Those that were compared.</param>
+/// <param name="Lines">The number of lines that Weir would push.</param>
 internal sealed record ShadowReport(string Endpoint, string Tenant, long Lines, int Streams, ShadowResult Result);
 
-/// <summary><c>weir shadow</c>: reads for a while what another program reads, sends nothing, and asks the endpoints
-/// what they got from that one.</summary>
-/// <param name="others">Selects all that the other program sends; "": streams that this configuration knows nothing of
-/// are not looked for.</param>
+/// <summary>Runs <c>weir shadow</c>: reads the same sources as another collector for a while, sends nothing, and
+/// compares the result with the lines that the endpoints received from that collector.</summary>
+/// <param name="others">A selector for all streams that the other collector sends. If it is "", streams that this
+/// configuration does not produce are not searched for.</param>
 internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan duration, string others)
 {
     private const string Part = "shadow";
 
-    /// <summary>Sources first read what was there before.</summary>
+    /// <summary>The longest wait before recording starts. Sources first read their existing lines.</summary>
     private static readonly TimeSpan SettlingMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>Between the two readings of a line.</summary>
+    /// <summary>The longest expected delay between Weir and the other collector reading the same line.</summary>
     private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The other program may be slow to deliver.</summary>
+    /// <summary>How long missing lines are queried again, because the other collector may be slow to deliver.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(2);
@@ -39,7 +40,7 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
     private readonly List<RecordingPushClient> _clients = [];
     private volatile bool _isRecording;
 
-    /// <returns>Null: the configuration cannot run, or a signal came first.</returns>
+    /// <returns>Null if the configuration cannot run, or a signal stopped the run.</returns>
     public async Task<IReadOnlyList<ShadowReport>?> RunAsync(CancellationToken cancel)
     {
         using var signals = new StopSignals(cancel);
@@ -66,7 +67,7 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
         }
     }
 
-    /// <returns>False when the run ended before.</returns>
+    /// <returns>False if the run ended before the time had passed.</returns>
     private async Task<bool> PassAsync(TimeSpan time, Task run)
     {
         await Task.WhenAny(run, Task.Delay(time, _time));
@@ -104,7 +105,8 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
         return reports;
     }
 
-    /// <summary>Looks again for what is lacking, as long as it may still be on its way.</summary>
+    /// <summary>Compares the streams, and queries those with missing lines again while the lines may still be in
+    /// transit.</summary>
     private async Task<ShadowResult> CompareAsync(
         ShadowComparison comparison, IReadOnlyDictionary<string, IReadOnlyList<ShadowEntry>> streams,
         CancellationToken cancel)
@@ -113,7 +115,8 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
         var result = await comparison.CompareAsync(streams, others, cancel);
         while (result.Problem.Length == 0 && _time.GetElapsedTime(began) < Patience)
         {
-            // Where the other program sends more lines, one of those passes for another text of a late line.
+            // If the other collector sends extra lines, one of them can be mistaken for a changed version of a late
+            // line.
             var lacking = result.Findings
                 .Where(one => one.Difference is ShadowDifference.Lacking or ShadowDifference.Text)
                 .Select(one => one.Stream).ToHashSet(StringComparer.Ordinal);

@@ -2,10 +2,10 @@ using Weir.Node.Settings;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>Lets a unit or compose file of Alloy or Promtail start Weir with nothing but the program's name
-/// changed.</summary>
-/// <remarks>Whose command line it is says the first word (<c>weir promtail …</c>), or the name that the program was
-/// started by, when <c>/usr/bin/promtail</c> is a link to Weir.</remarks>
+/// <summary>Translates the command lines of Alloy and Promtail, so that their unit or Compose files can start Weir with
+/// only the program's name changed.</summary>
+/// <remarks>The dialect is given by the first argument (<c>weir promtail …</c>), or by the program's name if
+/// <c>/usr/bin/promtail</c> is a link to Weir.</remarks>
 internal static class ForeignCommandLine
 {
     private const string Alloy = "alloy";
@@ -16,12 +16,12 @@ internal static class ForeignCommandLine
     public static string ProgramName => Path.GetFileName(File.ReadAllText("/proc/self/cmdline").Split('\0')[0]);
 
     /// <param name="program">The name that the program was started by.</param>
-    /// <param name="arguments">What followed it.</param>
+    /// <param name="arguments">The arguments after the program's name.</param>
     /// <returns>The command line of Weir that does the same.</returns>
     public static IReadOnlyList<string> Translate(string program, IReadOnlyList<string> arguments) =>
         program is Alloy or Promtail ? Translated(program, arguments)
         : arguments is [Alloy or Promtail, ..] ? Translated(arguments[0], [.. arguments.Skip(1)])
-        // Promtail has no commands: compose files give its image the flags alone.
+        // Promtail has no subcommands, so Compose files pass only flags to its image.
         : arguments.Count > 0 && arguments[0].TrimStart('-').Split('=')[0] == ConfigurationFile.TrimStart('-')
             ? Translated(Promtail, arguments)
         : arguments;

@@ -6,14 +6,14 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>How far a source was read, as Promtail and Alloy write it down.</summary>
-/// <param name="Source">What the node calls it.</param>
-/// <param name="Reader">What <c>AlloyStorage</c> calls it; "" for a journal.</param>
-/// <param name="Name">The path of a file; of others <c>cursor-</c> and a container's id or a journal's job.</param>
-/// <param name="Value">Bytes of a file, seconds of a container, the cursor of a journal.</param>
+/// <summary>A source's read position in the form that Promtail and Alloy store.</summary>
+/// <param name="Source">The key of the source in Weir.</param>
+/// <param name="Reader">The reader's name in <c>AlloyStorage</c>, or "" for a journal.</param>
+/// <param name="Name">The path of a file, or <c>cursor-</c> followed by a container's id or a journal's job.</param>
+/// <param name="Value">The byte offset in a file, the Unix seconds for a container, or the cursor of a journal.</param>
 internal sealed record ForeignPosition(SourceKey Source, string Reader, string Name, string Value)
 {
-    /// <summary>Of containers and journals, for they are no files.</summary>
+    /// <summary>The prefix of the names of container and journal positions, which are not file paths.</summary>
     public const string CursorPrefix = "cursor-";
 
     private const string FileComponent = "loki.source.file.";
@@ -21,7 +21,8 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
     private const string JournalComponent = "loki.source.journal.";
     private const int ContainerIdLength = 64;
 
-    /// <summary>Of each file its newest content, and of each journal its newest cursor.</summary>
+    /// <summary>Converts positions, and keeps only the newest generation of each file and the newest cursor of each
+    /// journal.</summary>
     public static IReadOnlyList<ForeignPosition> Newest(
         IEnumerable<SourcePosition> positions, IReadOnlyDictionary<string, string>? jobs = null) =>
     [
@@ -33,7 +34,7 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
     ];
 
     /// <param name="jobs">See <see cref="JournalJobs"/>.</param>
-    /// <returns>Null for what neither of them has.</returns>
+    /// <returns>Null if Promtail and Alloy have no equivalent of the position.</returns>
     public static ForeignPosition? Of(SourcePosition position, IReadOnlyDictionary<string, string>? jobs)
     {
         var (source, offset, context) = position;
@@ -43,7 +44,7 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
                 ? new(source, FileKeys.ReaderOf(path, slot), path, Text(offset)) : null;
         }
 
-        // A container's key is its id; others, such as "watched-since", are none of theirs.
+        // A container's key is its id. Other keys, such as "watched-since", exist only in Weir.
         if (source.Component.StartsWith(DockerComponent, StringComparison.Ordinal)
             && source.Key.Length == ContainerIdLength)
             return new(source, source.Key, CursorPrefix + source.Key, Text(offset / UnixNanoseconds.PerSecond));

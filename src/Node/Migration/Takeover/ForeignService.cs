@@ -7,10 +7,11 @@ namespace Weir.Node.Migration.Takeover;
 
 /// <summary>A systemd service of Promtail or Alloy. A drop-in makes it start Weir instead, with the same arguments,
 /// user and environment.</summary>
-/// <param name="name">As <c>systemctl</c> takes it.</param>
+/// <param name="name">The service's name, as <c>systemctl</c> accepts it.</param>
 internal sealed class ForeignService(string name) : IForeignService
 {
-    /// <summary>Ends the unit that holds a private <c>/tmp</c> if this command is killed.</summary>
+    /// <summary>The lifetime of the helper unit that holds a private <c>/tmp</c>, in case this command is
+    /// killed.</summary>
     private const string HoldSecondsMax = "3600";
 
     private const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
@@ -31,10 +32,12 @@ internal sealed class ForeignService(string name) : IForeignService
     /// <summary>The variables that <see cref="InstallAsync"/> adds to the service.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>No other Weir ran at the takeover, so a drop-in of <c>weir.service</c> does not ask for one.</summary>
+    /// <summary>Whether <c>weir.service</c> was not running at the takeover. If so, a drop-in of that service does not
+    /// show that a second Weir is intended.</summary>
     public bool IsAlone { get; init; }
 
-    /// <summary>Unlike a drop-in, only root can read it. The URL of a webhook is a secret.</summary>
+    /// <summary>The environment file for <see cref="Variables"/>. Unlike a drop-in, only root can read it, because a
+    /// webhook's URL is a secret.</summary>
     private string VariablesFile => $"{Installation.UnitFolder}/{_unit}.d/{Installation.TakeoverVariables}";
 
     public bool StartsWeir => File.Exists(DropIn);
@@ -112,7 +115,8 @@ internal sealed class ForeignService(string name) : IForeignService
     public Task<string> KeepTemporaryFilesAsync(Func<Task<string>> action) =>
         KeepRuntimeDirectoryAsync(() => KeepPrivateTmpAsync(action));
 
-    /// <summary>systemd deletes a private <c>/tmp</c> when the last unit that shares it stops.</summary>
+    /// <summary>Keeps the service's private <c>/tmp</c> alive during an action. systemd deletes it when the last unit
+    /// that shares it stops.</summary>
     private async Task<string> KeepPrivateTmpAsync(Func<Task<string>> action)
     {
         if (await ShowAsync("PrivateTmp") != "yes") return await action();

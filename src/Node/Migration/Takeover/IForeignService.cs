@@ -17,7 +17,7 @@ internal interface IForeignService
     /// <summary>Starts or restarts the service, even if it has reached its start limit.</summary>
     Task<string> RestartAsync();
 
-    /// <returns>Undelivered entries; null if Weir ended without writing the positions.</returns>
+    /// <returns>The number of undelivered entries, or null if Weir ended without writing the positions.</returns>
     Task<long?> StopWeirAsync();
 
     /// <summary>Runs an action during which the service's private <c>/tmp</c> and its runtime directory survive a

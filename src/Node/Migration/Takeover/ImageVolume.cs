@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>The volume that Weir's images declare. It gets a new spool that would otherwise end with the container,
-/// because the Compose files of Promtail and Alloy have no reason to keep a backlog.</summary>
+/// <summary>The volume that Weir's container images declare. A new spool goes there if it would otherwise be deleted
+/// with the container, because Compose files for Promtail and Alloy have no volume for a backlog.</summary>
 /// <param name="folder">The mount point of the volume.</param>
 /// <param name="mounts">The lines of <c>/proc/self/mountinfo</c>.</param>
 internal sealed class ImageVolume(string folder, IReadOnlyList<string> mounts)
@@ -21,7 +21,7 @@ internal sealed class ImageVolume(string folder, IReadOnlyList<string> mounts)
         return volume.FindMount(StorageFolder.OfService) is (StorageFolder.OfService, not "tmpfs") ? volume : null;
     }
 
-    /// <param name="usual">The choice without this volume.</param>
+    /// <param name="usual">The storage that would be chosen without this volume.</param>
     /// <param name="positions">The absolute path at which the replaced program keeps its positions.</param>
     public StorageChoice Choose(StorageChoice usual, string positions)
     {

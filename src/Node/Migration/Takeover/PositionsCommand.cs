@@ -4,8 +4,8 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary><c>weir positions</c>: prints how far a stopped node has read, as Promtail writes it down, so that Promtail
-/// can go on there.</summary>
+/// <summary><c>weir positions</c>: prints a stopped node's read positions in Promtail's format, so that Promtail can
+/// resume there.</summary>
 internal static class PositionsCommand
 {
     public static Command Create()

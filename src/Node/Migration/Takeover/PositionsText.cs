@@ -10,8 +10,10 @@ internal static class PositionsText
 {
     private const string Nothing = "positions: {}\n";
 
-    /// <summary>Of several readers of a path the one furthest behind counts, so that nothing is left out.</summary>
-    /// <param name="before">What Promtail wrote: what this node does not read stays.</param>
+    /// <summary>Renders Promtail's positions file. If a path has several readers, the lowest offset is used, so that no
+    /// line is skipped.</summary>
+    /// <param name="before">Promtail's previous positions. Its entries for sources that this node does not read are
+    /// kept.</param>
     /// <param name="jobs">See <see cref="JournalJobs"/>.</param>
     public static string OfPromtail(
         IEnumerable<SourcePosition> positions, LegacyPositions? before = null,
@@ -24,8 +26,9 @@ internal static class PositionsText
         return Compose(values.Select(one => $"  {Quote(one.Key)}: {Quote(one.Value)}\n"));
     }
 
-    /// <param name="positions">Of one component.</param>
-    /// <param name="labels">By the reader of a position. What has none is no target any more, save a journal.</param>
+    /// <param name="positions">The positions of one component.</param>
+    /// <param name="labels">The labels of each reader. A position without labels is no longer a target and is omitted,
+    /// unless it is a journal's.</param>
     public static string OfAlloy(IEnumerable<SourcePosition> positions, IReadOnlyDictionary<string, string> labels) =>
         Compose(
             from one in ForeignPosition.Newest(positions)
@@ -42,7 +45,8 @@ internal static class PositionsText
         return text.Length == 0 ? Nothing : $"positions:\n{text}";
     }
 
-    /// <summary>A cursor is no number, and there is one of a name.</summary>
+    /// <summary>Parses an offset. Returns 0 for a journal cursor, which needs no ordering because each name has only
+    /// one.</summary>
     private static long Number(string value) => long.TryParse(value, CultureInfo.InvariantCulture, out var n) ? n : 0;
 
     /// <summary>Escapes no more than YAML needs: Go's parser rejects JSON's escaped surrogate pairs.</summary>

@@ -8,13 +8,11 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>The Promtail or Alloy in whose place this node runs. Either may follow the other, again and again: each
-/// goes on where the other stopped.</summary>
-/// <remarks>
-/// The node writes their positions files when it stops. When one has changed until the next start, the other program
-/// has run meanwhile: it is further than the node, whose own positions of these sources are forgotten. Sources without
-/// a position of their own begin at those of the file.
-/// </remarks>
+/// <summary>Exchanges read positions with the Promtail or Alloy that this node replaces. The two can alternate any
+/// number of times, and each resumes where the other stopped.</summary>
+/// <remarks>The node writes the other program's positions files when it stops. If a file has changed by the next start,
+/// the other program has run in between and is ahead, so the node forgets its own positions for those sources. Sources
+/// without their own position start at the one in the file.</remarks>
 /// <param name="early">The configuration at the start; null for the built-in one.</param>
 internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? early, ProcessLog log)
 {
@@ -33,7 +31,7 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
 
     public AlloyStorage Alloy { get; } = new(settings.AlloyPath);
 
-    /// <summary>Call it before the spool is opened.</summary>
+    /// <summary>Prepares to resume from the other program's positions. Call it before the spool is opened.</summary>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public async Task FollowAsync()
     {
@@ -73,8 +71,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         }
     }
 
-    /// <summary>Call it when the spool is closed.</summary>
-    /// <param name="last">The configuration that was in force last.</param>
+    /// <summary>Writes the other program's positions files. Call it after the spool is closed.</summary>
+    /// <param name="last">The last configuration that was running.</param>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public async Task PrecedeAsync(ReadConfiguration? last)
     {
@@ -134,7 +132,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         }
     }
 
-    /// <returns>The components that a file is of, "" for all; and the file, there or not.</returns>
+    /// <returns>Each positions file, which may be missing, with the id of its component. The id is "" if the file
+    /// covers all components.</returns>
     private IEnumerable<(string Component, string File)> Files() =>
         settings.Dialect == Dialect.Promtail ? _positions is null ? [] : [("", _positions)]
         : !Directory.Exists(settings.AlloyPath) ? []

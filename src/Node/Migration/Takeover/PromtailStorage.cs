@@ -31,7 +31,8 @@ internal sealed class PromtailStorage(Func<string, string?> variable)
         if (string.IsNullOrEmpty(state))
         {
             if (ListVolumes().Any(volume => IsTemporary(volume) && IsWithin(folder, volume))) return new(beside);
-            // Outside a service, a subfolder is usually a scratch folder that should take its state along.
+            // Outside a service, a subfolder of a temporary folder is usually a scratch folder, whose state should be
+            // deleted with it.
             if (!TemporaryFolders.Contains(folder)) return new(beside, Describe(beside, null), IsScratch: true);
             state = FindUserState();
         }
@@ -43,11 +44,11 @@ internal sealed class PromtailStorage(Func<string, string?> variable)
         return HasSpool(beside) ? new(beside, Describe(beside, durable)) : new(durable);
     }
 
-    /// <summary>The name of a storage that is not beside its positions.</summary>
+    /// <summary>Returns the folder name for a storage that is not beside its positions file.</summary>
     public static string GetFolderName(string positions) => Name + positions.Replace('/', '-');
 
-    /// <summary>Each positions file of a folder has its own storage. Earlier releases used <c>weir</c> for any.
-    /// </summary>
+    /// <summary>Finds the storage beside a positions file. Each positions file in a folder has its own storage, but
+    /// earlier releases used <c>weir</c> for any of them.</summary>
     private static string FindBeside(string folder, string file)
     {
         var (plain, named) = (Path.Combine(folder, Name), Path.Combine(folder, $"{Name}-{file}"));

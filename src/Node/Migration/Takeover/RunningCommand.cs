@@ -19,8 +19,8 @@ internal sealed record RunningCommand(
     /// <summary>The arguments as Weir's own command line, without the program.</summary>
     public IReadOnlyList<string> Translated => ForeignCommandLine.Translate(Dialect ?? "", [.. Arguments.Skip(1)]);
 
-    /// <param name="process">Its folder below <c>/proc</c>.</param>
-    /// <exception cref="IOException">It has ended.</exception>
+    /// <param name="process">The process's folder in <c>/proc</c>.</param>
+    /// <exception cref="IOException">The process has ended.</exception>
     public static RunningCommand Read(string process)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -24,7 +24,7 @@ internal static class ServiceCommand
         var findings = environment.Texts.SelectMany(file => EnvironmentFileCheck.Examine(file.Key, file.Value))
             .Concat(idle.Select(EnvironmentFileCheck.Describe)).ToList();
         var command = Read(unit, environment.Variables);
-        // Only the process shows what a shell or a launcher makes of the command of a unit that was taken over.
+        // If a unit that was taken over uses a shell or a launcher, only the running process shows the real command.
         if (unit.Name != ServiceUnit.Packaged && Environment.IsPrivilegedProcess && !command.TryParse(out _, out _))
         {
             command = unit.ListProcesses().Select(RunningCommand.Read)

@@ -1,6 +1,6 @@
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>The steps of takeover and giveback, and the way back when one of them fails.</summary>
+/// <summary>The steps of takeover and giveback, including the rollback if one of them fails.</summary>
 /// <remarks>A returned string describes the failure, and is "" on success.</remarks>
 /// <param name="settleAsync">Gives a Weir that has just started time to find its targets and send its backlog.</param>
 internal sealed class ServiceSwitch(IForeignService service, TextWriter output, Func<Task> settleAsync)
@@ -30,7 +30,7 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
         return await service.KeepTemporaryFilesAsync(async () =>
         {
             var backlog = await service.StopWeirAsync();
-            // The process was killed while it stopped, or was of a release that leaves no receipt.
+            // The process was killed while it stopped, or its release writes no StopReceipt.
             if (backlog is null && failed.Length == 0 && await StartWeirAsync() is "")
                 backlog = await service.StopWeirAsync();
             if (backlog != 0 && !isForced) return await RefuseAsync(backlog);

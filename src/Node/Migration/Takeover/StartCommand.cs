@@ -29,7 +29,7 @@ internal static partial class StartCommand
         return hostName is null ? line : Regex.Replace(line, $"(?<==){Regex.Escape(hostName)}(?=$|[ ,\"])", "%H");
     }
 
-    /// <returns>The program and its arguments. An argument with spaces comes back as several.</returns>
+    /// <returns>The program and its arguments. An argument that contains spaces is split into several words.</returns>
     public static string[] ListWords(string shown)
     {
         var groups = Shown().Match(shown).Groups;
@@ -64,8 +64,8 @@ internal static partial class StartCommand
         ];
     }
 
-    /// <summary>systemctl joins arguments with spaces. The running process shows which words are one argument.
-    /// </summary>
+    /// <summary>Splits the arguments that systemctl has joined with spaces. The running process shows which words form
+    /// one argument.</summary>
     private static IEnumerable<string> Split(string arguments, RunningCommand running)
     {
         var words = arguments.Length == 0 ? [] : arguments.Split(' ');

@@ -19,7 +19,7 @@ internal sealed class StopReceipt(SafeFileHandle spool) : IDisposable
 
     public static void Delete(string spool) => File.Delete(Path.Combine(spool, FileName));
 
-    /// <param name="process">Its folder below <c>/proc</c>.</param>
+    /// <param name="process">The process's folder in <c>/proc</c>.</param>
     /// <returns>Null if the process has no spool open.</returns>
     public static StopReceipt? Find(string process)
     {
@@ -45,7 +45,7 @@ internal sealed class StopReceipt(SafeFileHandle spool) : IDisposable
         }
     }
 
-    /// <returns>Null while the node runs, and after a crash.</returns>
+    /// <returns>The number of undelivered entries, or null while the node runs and after a crash.</returns>
     public long? ReadBacklog()
     {
         var file = $"/proc/self/fd/{spool.DangerousGetHandle()}/{FileName}";

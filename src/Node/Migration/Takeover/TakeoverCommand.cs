@@ -13,16 +13,16 @@ using Weir.Routing.Configuration.Doctor;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary><c>weir takeover</c> and <c>weir giveback</c>: a service of Promtail or Alloy starts Weir instead, and its
-/// own program again. Each goes on where the other stopped.</summary>
+/// <summary><c>weir takeover</c> makes a Promtail or Alloy service run Weir instead, and <c>weir giveback</c> restores
+/// its own program. Each program resumes where the other stopped.</summary>
 internal static class TakeoverCommand
 {
     private const string Metric = "loki_write_sent_entries_total";
 
-    /// <summary>A quiet host has no line to show.</summary>
+    /// <summary>How long to wait for the first delivered line. A quiet host may have none.</summary>
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(15);
 
-    /// <summary>How long giveback lets a Weir run that it had to start.</summary>
+    /// <summary>How long giveback lets Weir run if it had to start it.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
@@ -82,7 +82,7 @@ internal static class TakeoverCommand
         return command;
     }
 
-    /// <returns>Why it failed; "": it did not.</returns>
+    /// <returns>Why the takeover failed, or "" on success.</returns>
     private static async Task<string> TakeAsync(string name, TextWriter output)
     {
         var service = new ForeignService(name);
@@ -152,7 +152,8 @@ internal static class TakeoverCommand
     private static ServiceSwitch CreateSwitch(ForeignService service, TextWriter output) =>
         new(service, output, () => Task.Delay(SettleTime));
 
-    /// <summary>The listeners that accepted IPv6 before the takeover of a dual-stack host, and no longer do.</summary>
+    /// <summary>Returns a hint for each listener that accepted IPv6 before the takeover of a dual-stack host, and no
+    /// longer does.</summary>
     internal static IEnumerable<string> ListIPv4Hints(NodeSettings settings, ReadConfiguration read)
     {
         if (FindListener(settings, read) is { } listens && listens.Address.Equals(IPAddress.Any))

@@ -11,12 +11,13 @@ internal static class TakeoverVariables
 
     /// <param name="file">The text of the packaged file.</param>
     /// <param name="own">The variables that the unit has.</param>
-    /// <param name="isPackagedInUse">The file belongs to <c>weir.service</c>.</param>
+    /// <param name="isPackagedInUse">Whether <c>weir.service</c> uses the file, in which case nothing is
+    /// selected.</param>
     public static Dictionary<string, string> Select(
         string file, IReadOnlyDictionary<string, string> own, bool isPackagedInUse)
     {
         var selected = new Dictionary<string, string>(StringComparer.Ordinal);
-        // A mix of both could send to the URL of one receiver in the format of another.
+        // Mixing the unit's variables with the file's could send one receiver's format to another receiver's URL.
         if (isPackagedInUse || own.Keys.Any(IsForNotifications)) return selected;
         foreach (var (name, value) in UnitText.ReadEnvironment(file))
             if (IsForNotifications(name)) selected[name] = value;

@@ -25,8 +25,8 @@ internal sealed class UnitFileCheck(string root, string unit, TimeProvider time)
     public static UnitFileCheck? Find(string root, Installation node, TimeProvider time) =>
         node.Kind == InstallationKind.TakenOver ? new UnitFileCheck(root, $"{node.Unit}.service", time) : null;
 
-    /// <summary>Any thread.</summary>
-    /// <returns>Nothing while the file exists.</returns>
+    /// <summary>Checks that the unit file exists. Thread-safe.</summary>
+    /// <returns>An empty list while the file exists.</returns>
     public IReadOnlyList<ComponentState> Check()
     {
         var missing = HasFile() ? null : _missing ?? CreateState();
