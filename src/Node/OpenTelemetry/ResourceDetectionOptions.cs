@@ -102,7 +102,8 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
         if (wanted.OsDescription.IsEnabled) yield return ("os.description", RuntimeInformation.OSDescription);
     }
 
-    /// <summary>By the first source that knows it: name servers give the full name.</summary>
+    /// <summary>Returns the host name from the first configured source. DNS gives the full name, and the kernel's name
+    /// is the fallback.</summary>
     private string HostName()
     {
         var name = Host.GetName();
@@ -119,10 +120,11 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
     }
 }
 
-/// <summary>Where the detectors ask.</summary>
-/// <param name="GetName">As the kernel has it, with its dots: the runtime's machine name ends at the first.</param>
-/// <param name="ResolveAsync">Asks name servers for the full name.</param>
-/// <param name="GetVariable">Of the environment; null where it is unset.</param>
+/// <summary>The system lookups that the detectors use.</summary>
+/// <param name="GetName">Returns the kernel's host name, including dots. .NET's machine name ends at the first
+/// dot.</param>
+/// <param name="ResolveAsync">Resolves the fully qualified name through DNS.</param>
+/// <param name="GetVariable">Reads an environment variable, and returns null if it is unset.</param>
 internal sealed record HostNames(
     Func<string> GetName, Func<string, Task<string>> ResolveAsync, Func<string, string?> GetVariable)
 {

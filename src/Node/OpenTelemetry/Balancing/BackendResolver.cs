@@ -9,13 +9,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.OpenTelemetry.Balancing;
 
-/// <summary>What a resolver has found.</summary>
-/// <param name="Backends">Null: it does not know, and the former ones stay.</param>
-/// <param name="Fault">Why it does not know, or why there are none.</param>
+/// <summary>The result of resolving the backends.</summary>
+/// <param name="Backends">Null if the lookup failed, in which case the previous backends stay in use.</param>
+/// <param name="Fault">The fault to report if the lookup failed or found no backend.</param>
 internal sealed record Resolution(IReadOnlyList<string>? Backends, Fault Fault);
 
-/// <summary>Follows the backends of a name in DNS, or of a Service of Kubernetes.</summary>
-/// <param name="lookUp">The addresses of a name.</param>
+/// <summary>Tracks the backends behind a DNS name or a Kubernetes Service.</summary>
+/// <param name="lookUp">Resolves a host name to its addresses.</param>
 /// <param name="openCluster">Throws a <see cref="ComponentException"/> where there is no cluster.</param>
 internal sealed class BackendResolver(
     Func<string, Task<IPAddress[]>> lookUp, Func<KubernetesApi> openCluster, TimeProvider time)
@@ -27,11 +27,12 @@ internal sealed class BackendResolver(
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(15);
 
-    /// <summary>Asks the system's resolver, and the cluster that the collector would ask.</summary>
+    /// <summary>Creates a resolver that uses the system's DNS resolver, and finds the cluster as the OpenTelemetry
+    /// Collector does.</summary>
     public static BackendResolver OfSystem(TimeProvider time) =>
         new(Dns.GetHostAddressesAsync, () => OpenCluster(Environment.GetEnvironmentVariable, time), time);
 
-    /// <param name="environment">Null where a variable is unset.</param>
+    /// <param name="environment">Reads an environment variable, and returns null if it is unset.</param>
     public static KubernetesApi OpenCluster(Func<string, string?> environment, TimeProvider time)
     {
         var file = environment("KUBECONFIG") ?? "";
@@ -41,7 +42,8 @@ internal sealed class BackendResolver(
             KubernetesServer.Of(new KubernetesClientOptions { KubeconfigFile = file }, environment), time);
     }
 
-    /// <summary>Runs until it is cancelled, or has to begin again.</summary>
+    /// <summary>Reports each resolution to <paramref name="found"/> until cancelled. If it returns earlier, call it
+    /// again.</summary>
     public Task FollowAsync(BackendResolverOptions options, Func<Resolution, Task> found, CancellationToken cancel) =>
         options switch
         {
@@ -53,7 +55,8 @@ internal sealed class BackendResolver(
     private async Task FollowNameAsync(
         DnsBackendOptions options, Func<Resolution, Task> found, CancellationToken cancel)
     {
-        // The system's lookup cannot be cancelled. So one that is late is awaited again, and no second one begins.
+        // The system's lookup cannot be cancelled. After a timeout, the same lookup is awaited again instead of
+        // starting another.
         for (Task<IPAddress[]>? late = null; ; await Task.Delay(options.Interval, time, cancel))
         {
             var lookup = late ?? lookUp(options.Hostname);

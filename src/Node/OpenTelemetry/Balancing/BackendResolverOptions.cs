@@ -18,7 +18,7 @@ public sealed record BackendResolverOptions : IValidated
     [Block("aws_cloud_map")]
     public CloudMapOptions? CloudMap { get; init; }
 
-    /// <summary>As the collector's metrics name it.</summary>
+    /// <summary>The resolver's name in the OpenTelemetry Collector's metrics.</summary>
     internal string Kind => Static is not null ? "static" : Dns is not null ? "dns" : "k8s";
 
     /// <inheritdoc/>
@@ -45,7 +45,7 @@ public sealed record StaticBackendOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        // By its place: a URL may have a password.
+        // The error names the index instead of the value, because a URL may contain a password.
         for (var i = 0; i < Hostnames.Count; i++)
         {
             if (!BackendAddress.IsValid(Hostnames[i]))

@@ -12,18 +12,19 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.OpenTelemetry.Balancing;
 
-/// <summary><c>otelcol.exporter.loadbalancing</c>: keeps the endpoints of its destinations in step with a
+/// <summary>Runs <c>otelcol.exporter.loadbalancing</c>: keeps the endpoints of its destinations in step with a
 /// resolver.</summary>
-/// <remarks>It pushes from this node, in a fleet too: writers do not know the backends that a host sees.</remarks>
+/// <remarks>It always pushes from this node, even in a fleet, because the writers do not know the backends that a host
+/// sees.</remarks>
 /// <seealso href="docs/decisions/0064-load-balancing.md"/>
 internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetryReceiver
 {
     private readonly SignalDestinations _signals;
     private readonly BackendResolver _resolver;
     private readonly RunningArguments<LoadBalancingOptions> _arguments = new();
-    private readonly SemaphoreSlim _turn = new(1); // of reloads and resolutions
+    private readonly SemaphoreSlim _turn = new(1); // serialises reloads and resolutions
     private readonly Lock _reporting = new();
-    private string[] _backends = []; // changed in a turn
+    private string[] _backends = []; // guarded by _turn
     private volatile Fault? _fault;
 
     /// <param name="open">Makes the client of a backend; the component disposes it.</param>
@@ -82,7 +83,7 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
         await _turn.WaitAsync(replaced);
         try
         {
-            replaced.ThrowIfCancellationRequested(); // by the reload that had the turn before
+            replaced.ThrowIfCancellationRequested(); // a reload may have held the lock just before
             var options = _arguments.Current!;
             var all = found.Backends is null ? _backends : BackendAddress.Sort(found.Backends);
             var backends = all[..Math.Min(all.Length, BackendAddress.BackendsMax)];

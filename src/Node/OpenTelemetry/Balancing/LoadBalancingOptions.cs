@@ -76,7 +76,7 @@ public sealed record BackendOtlpOptions
     [Block("queue")]
     public SendingQueueOptions? Queue { get; init; }
 
-    /// <summary>An exporter to one backend.</summary>
+    /// <summary>Creates the options of an OTLP exporter for one backend.</summary>
     internal OtlpGrpcOptions For(string backend) =>
         new() { Client = Client.For(backend), Timeout = Timeout, Retry = Retry };
 }
@@ -84,8 +84,8 @@ public sealed record BackendOtlpOptions
 /// <summary>The client of <c>otelcol.exporter.otlp</c>, without its endpoint.</summary>
 public sealed record BackendClientOptions : OtlpClientOptions, IValidated
 {
-    /// <summary>Sent as <c>:authority</c>, and the name that the certificate must have. When it is empty, the
-    /// backend.</summary>
+    /// <summary>Sent as <c>:authority</c>, and the name that the certificate must have. Defaults to the backend's
+    /// address.</summary>
     [Argument("authority")]
     public string Authority { get; init; } = "";
 

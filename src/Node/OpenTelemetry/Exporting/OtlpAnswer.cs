@@ -7,18 +7,19 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.OpenTelemetry.Exporting;
 
-/// <summary>Reads the message with which a receiver of OTLP answers, over HTTP or gRPC.</summary>
+/// <summary>Parses the response message of an OTLP endpoint, over HTTP or gRPC.</summary>
 internal static class OtlpAnswer
 {
-    /// <summary>For a success whose message cannot be read: it may tell of rejected records.</summary>
+    /// <summary>The result for a success response that cannot be parsed. It counts as a partial success, because it may
+    /// report rejected records.</summary>
     public static PushAnswer Unreadable { get; } = new(
         PushOutcome.Answered, OtlpAnswers.PartialSuccess, default, "invalid response: some data may be rejected");
 
-    /// <summary>What the message of a success says.</summary>
-    /// <returns>Null when all records were taken without a warning.</returns>
+    /// <summary>Extracts the rejected records or the warning from a success response.</summary>
+    /// <returns>Null if all records were accepted without a warning.</returns>
     public static PushAnswer? FindRejected(ReadOnlySpan<byte> message)
     {
-        // Only a partial success begins with field 1. Some receivers answer a word instead of a message.
+        // Only a partial success begins with field 1. Some receivers send plain text instead of a message.
         if (!ExportResponse.TryRead(message, out var answer)) return message[0] == 0x0a ? Unreadable : null;
         if (answer.Rejected > 0)
         {
@@ -37,7 +38,7 @@ internal static class OtlpAnswer
         using Stream stream = encoding == "gzip"
             ? new GZipStream(new MemoryStream(packed), CompressionMode.Decompress)
             : new ZLibStream(new MemoryStream(packed), CompressionMode.Decompress);
-        var message = ArrayPool<byte>.Shared.Rent(PushExchange.AnswerBytesMax); // grpc-go packs every answer
+        var message = ArrayPool<byte>.Shared.Rent(PushExchange.AnswerBytesMax); // grpc-go compresses every response
         try
         {
             return message[..stream.ReadAtLeast(message, message.Length, throwOnEndOfStream: false)];

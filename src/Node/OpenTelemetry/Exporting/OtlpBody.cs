@@ -6,16 +6,17 @@ using Weir.Routing.Delivery.Destinations;
 
 namespace Weir.Node.OpenTelemetry.Exporting;
 
-/// <summary>Packs what waits in the spool as an endpoint of OTLP takes it: what is stored is a Snappy block.</summary>
+/// <summary>Builds the body of an OTLP request with the endpoint's compression, from plain bytes or from the spool's
+/// Snappy block.</summary>
 internal static class OtlpBody
 {
-    /// <summary>Of gzip or deflate, with what stands behind the data.</summary>
+    /// <summary>The room for the header and trailer of gzip or zlib.</summary>
     private const int HeaderBytesMax = 64;
 
     private static readonly byte[] EmptyGzip = Convert.FromHexString("1f8b08000000000000ff03000000000000000000");
     private static readonly byte[] EmptyZlib = Convert.FromHexString("789c030000000001");
 
-    /// <summary>The header that names it; "" for none.</summary>
+    /// <summary>Returns the <c>Content-Encoding</c> for a compression, or "" if it is uncompressed.</summary>
     public static string EncodingOf(OtlpCompression compression) => compression switch
     {
         OtlpCompression.None or OtlpCompression.Empty => "",
@@ -23,9 +24,10 @@ internal static class OtlpBody
         _ => "gzip",
     };
 
-    /// <param name="pieces">A Snappy block, as the spool has it.</param>
-    /// <param name="isFramed">With the head that gRPC has before a message.</param>
-    /// <returns>In memory of the shared pool, which the caller gives back. Null: the block is damaged.</returns>
+    /// <param name="pieces">The pieces of a Snappy block from the spool.</param>
+    /// <param name="isFramed">Whether to prepend a gRPC message header.</param>
+    /// <returns>The body in an array from the shared pool, which the caller must return. Null if the block is
+    /// corrupt.</returns>
     public static ArraySegment<byte>? Unpack(
         IReadOnlyList<ReadOnlyMemory<byte>> pieces, OtlpCompression compression, bool isFramed)
     {
@@ -40,7 +42,7 @@ internal static class OtlpBody
         return null;
     }
 
-    /// <param name="request">Uncompressed.</param>
+    /// <param name="request">The pieces of the uncompressed request.</param>
     /// <inheritdoc cref="Unpack"/>
     public static ArraySegment<byte> Pack(
         IReadOnlyList<ReadOnlyMemory<byte>> request, OtlpCompression compression, bool isFramed)
@@ -57,7 +59,8 @@ internal static class OtlpBody
         return Pack(new ArraySegment<byte>(joined, 0, length), compression, isFramed);
     }
 
-    /// <param name="request">In memory of the shared pool, behind room for its head.</param>
+    /// <param name="request">The request in an array from the shared pool, after the room for its gRPC header if it is
+    /// framed.</param>
     private static ArraySegment<byte> Pack(ArraySegment<byte> request, OtlpCompression compression, bool isFramed)
     {
         var head = isFramed ? GrpcFrame.HeaderBytes : 0;
@@ -75,7 +78,7 @@ internal static class OtlpBody
 
     private static ArraySegment<byte> Compress(ArraySegment<byte> request, string encoding, int head)
     {
-        // What does not compress grows by an eighth at the most, where each byte takes nine bits.
+        // Incompressible data grows by at most an eighth, when each byte takes nine bits.
         var packed = ArrayPool<byte>.Shared.Rent(head + request.Count + request.Count / 8 + HeaderBytesMax);
         var target = new MemoryStream(packed) { Position = head };
         using (var stream = Open(target, encoding)) stream.Write(request);
@@ -84,7 +87,7 @@ internal static class OtlpBody
         return new ArraySegment<byte>(packed, 0, (int)target.Position);
     }
 
-    // The fastest level: the next one takes twice the time for a tenth of the bytes.
+    // The fastest level is used, because the next one takes twice as long to save a tenth of the bytes.
     private static Stream Open(Stream packed, string encoding) => encoding == "gzip"
         ? new GZipStream(packed, CompressionLevel.Fastest, leaveOpen: true)
         : new ZLibStream(packed, CompressionLevel.Fastest, leaveOpen: true);

@@ -10,11 +10,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.OpenTelemetry.Exporting;
 
-/// <summary>Sends export requests of OpenTelemetry by gRPC: one call each, over HTTP/2.</summary>
-/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+/// <summary>Sends OTLP export requests over gRPC, with one call for each request.</summary>
+/// <exception cref="ComponentException">The constructor cannot read a certificate.</exception>
 internal sealed class OtlpGrpcClient : IPlainPushClient
 {
-    // What servers say of a message above their limit, in one way or another.
+    // The text that the various servers' errors for an oversized message have in common.
     private const string TooLarge = "larger than max";
 
     private readonly OtlpCompression _compression;
@@ -60,14 +60,14 @@ internal sealed class OtlpGrpcClient : IPlainPushClient
 
     public void Dispose() => _exchange.Dispose();
 
-    /// <summary>The status that HTTP has for a code.</summary>
+    /// <summary>Maps a gRPC status to a result with the equivalent HTTP status.</summary>
     internal static PushAnswer AnswerOf(in RpcStatus status)
     {
         var code = status.Code switch
         {
             RpcCode.Ok => 200,
             RpcCode.ResourceExhausted when status.Message.Contains(TooLarge, StringComparison.Ordinal) => 413,
-            // Servers that say nothing of a delay limit rates all the same: what is stored can wait.
+            // Retry even without a delay hint, because such servers still limit rates, and spooled data can wait.
             RpcCode.ResourceExhausted => 429,
             RpcCode.Cancelled or RpcCode.DeadlineExceeded or RpcCode.Aborted or RpcCode.OutOfRange
                 or RpcCode.Unavailable or RpcCode.DataLoss => 503,
@@ -104,7 +104,7 @@ internal sealed class OtlpGrpcClient : IPlainPushClient
         var status = new RpcStatus((RpcCode)code, Uri.UnescapeDataString(ValueOf(headers, "grpc-message")));
         if (status.Code != RpcCode.Ok) return AnswerOf(status with { RetryAfter = DelayIn(headers) });
         if (bytes.Length < GrpcFrame.HeaderBytes) return AnswerOf(status);
-        // grpc-go compresses its answer as the request was, whatever grpc-accept-encoding says.
+        // grpc-go compresses its response like the request, regardless of grpc-accept-encoding.
         var message = GrpcFrame.TryRead(bytes, out var frame) ? bytes[GrpcFrame.HeaderBytes..] : null;
         if (message is { Length: > 0 } && frame.IsCompressed)
             message = OtlpAnswer.Decompress(message, ValueOf(response.Headers, "grpc-encoding"));
@@ -114,7 +114,7 @@ internal sealed class OtlpGrpcClient : IPlainPushClient
     private static TimeSpan? DelayIn(HttpHeaders headers)
     {
         var text = ValueOf(headers, "grpc-status-details-bin");
-        // Without the padding that base64 has elsewhere.
+        // gRPC omits the base64 padding.
         var padded = text.PadRight((text.Length + 3) / 4 * 4, '=');
         var details = new byte[padded.Length];
         return Convert.TryFromBase64String(padded, details, out var length)

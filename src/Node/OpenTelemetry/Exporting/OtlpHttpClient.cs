@@ -9,13 +9,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.OpenTelemetry.Exporting;
 
-/// <summary>Sends export requests of OpenTelemetry over HTTP.</summary>
-/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+/// <summary>Sends OTLP export requests over HTTP.</summary>
+/// <exception cref="ComponentException">The constructor cannot read a certificate.</exception>
 internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider time) : IPlainPushClient
 {
     private const string ContentType = "application/x-protobuf";
 
-    // Loki's status for a tenant or stream that it takes nothing of.
+    // Loki's status for a tenant or stream whose ingestion is blocked.
     private const int Blocked = 260;
 
     private readonly PushExchange _exchange = new(
@@ -68,7 +68,8 @@ internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider 
         var isMessage = response.Content.Headers.ContentType?.MediaType == ContentType;
         if (isSuccess) return ReadSuccess(status, bytes, isMessage);
 
-        // Loki answers a Status under another type. It begins with its code or its text, as no text for people does.
+        // Loki sends a protobuf Status with another content type. Its first byte is the tag of its code or message,
+        // which plain text never starts with.
         if ((isMessage || bytes is [0x08 or 0x12, ..]) && RpcStatus.TryRead(bytes, out var refusal))
         {
             return new(PushOutcome.Answered, status, refusal.RetryAfter ?? retryAfter, LokiServer.Cut(refusal.Message))

@@ -4,21 +4,21 @@ using ZstdSharp;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>What the body of a request may be packed in.</summary>
+/// <summary>Decompresses request bodies in the supported content encodings.</summary>
 internal static class BodyEncoding
 {
-    /// <summary>As HTTP and gRPC list them for a sender.</summary>
+    /// <summary>The supported encodings, as they are listed in response headers.</summary>
     public const string Supported = "gzip, deflate, snappy, zstd";
 
     public const string Zstd = "zstd";
 
     private const string Snappy = "snappy";
 
-    /// <summary>Whether a body has to be there as a whole before it is unpacked. So it needs no window beside what it
-    /// unpacks to, which a sender could make as large as it likes.</summary>
+    /// <summary>Whether the whole body must be read before it is decompressed. Block decoding needs no window besides
+    /// the output, whereas a sender could make a streaming window arbitrarily large.</summary>
     public static bool IsBlock(string encoding) => encoding is Snappy or "x-snappy-framed" or Zstd;
 
-    /// <summary>The same for all names of an encoding.</summary>
+    /// <summary>Returns the canonical name of an encoding, or "" for uncompressed.</summary>
     public static string NameOf(string encoding) => encoding switch
     {
         "identity" or "none" => "",
@@ -27,9 +27,10 @@ internal static class BodyEncoding
         _ => encoding,
     };
 
-    /// <summary>Unpacks while it reads, except for blocks.</summary>
-    /// <param name="encoding">As the request names it; "" for none.</param>
-    /// <exception cref="UnknownEncodingException">It is none of these.</exception>
+    /// <summary>Wraps the body in a decompressing stream. For a block encoding, it returns the source
+    /// unchanged.</summary>
+    /// <param name="encoding">The encoding that the request declares, or "" for none.</param>
+    /// <exception cref="UnknownEncodingException">The encoding is not supported.</exception>
     public static Stream Open(Stream source, string encoding) => encoding switch
     {
         "" or "identity" or "none" => source,
@@ -38,8 +39,8 @@ internal static class BodyEncoding
         _ => IsBlock(encoding) ? source : throw new UnknownEncodingException(encoding),
     };
 
-    /// <summary>Room that a block needs at the most.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <summary>Returns an upper bound for the decompressed size of a block.</summary>
+    /// <exception cref="InvalidDataException">The block is malformed.</exception>
     public static long RoomFor(string encoding, ReadOnlySpan<byte> block)
     {
         if (encoding == Zstd)
@@ -59,8 +60,8 @@ internal static class BodyEncoding
         return SnappyDecoder.TryGetUncompressedLength(block, out var length) ? length : throw Malformed();
     }
 
-    /// <returns>False: there is too little room for what a block of zstd holds.</returns>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <returns>False if the output of a zstd block does not fit into <paramref name="room"/>.</returns>
+    /// <exception cref="InvalidDataException">The block is malformed.</exception>
     public static bool TryUnpack(string encoding, ReadOnlySpan<byte> block, Span<byte> room, out int written)
     {
         if (encoding != Zstd)
@@ -83,6 +84,6 @@ internal static class BodyEncoding
     private static InvalidDataException Malformed() => new("invalid block or checksum");
 }
 
-/// <summary>A request is packed in what the listener does not read.</summary>
+/// <summary>A request has a content encoding that the listener does not support.</summary>
 internal sealed class UnknownEncodingException(string encoding)
     : Exception($"the encoding {encoding} is not supported: use one of {BodyEncoding.Supported}, or none");

@@ -3,23 +3,23 @@ using System.IO.Enumeration;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>Lets pages of browsers send, where the configuration names their origins.</summary>
+/// <summary>Implements CORS, so that web pages from the configured origins can send telemetry.</summary>
 internal sealed class CorsRules(CorsOptions? options)
 {
     private const string Any = "*";
 
-    // What pages of other origins may send only when they are told so, and the web's SDKs do send.
+    // Headers that browser SDKs send, and that need explicit permission in a cross-origin request.
     private static readonly string[] Headers =
         ["Content-Type", "Authorization", "Content-Encoding", "X-Requested-With"];
 
-    /// <summary>Answers what a browser asks before it sends.</summary>
+    /// <summary>Answers a CORS preflight request.</summary>
     public Task AnswerAsync(HttpContext context)
     {
         var response = context.Response;
         response.StatusCode = StatusCodes.Status204NoContent;
         if (!Admit(context)) return Task.CompletedTask;
         response.Headers.AccessControlAllowMethods = HttpMethods.Post;
-        // For requests with credentials, browsers take a star for a name.
+        // In requests with credentials, browsers treat * as a literal name, so echo the requested headers.
         response.Headers.AccessControlAllowHeaders = options!.Headers.Contains(Any)
             ? context.Request.Headers.AccessControlRequestHeaders
             : string.Join(", ", Headers.Concat(options.Headers));
@@ -28,7 +28,7 @@ internal sealed class CorsRules(CorsOptions? options)
         return Task.CompletedTask;
     }
 
-    /// <returns>Whether the request is of a page that may send.</returns>
+    /// <returns>Whether the request's origin is allowed. If so, the CORS headers were added to the response.</returns>
     public bool Admit(HttpContext context)
     {
         if (options is null) return false;
@@ -38,7 +38,7 @@ internal sealed class CorsRules(CorsOptions? options)
         if (origin.Length == 0 || fitting.Count == 0) return false;
 
         answer.AccessControlAllowOrigin = origin;
-        // sendBeacon always sends credentials. A page that only the star admits must not act as the user.
+        // sendBeacon always sends credentials. A page that only the wildcard allows must not act as the user.
         if (fitting.Exists(allowed => allowed != Any)) answer.AccessControlAllowCredentials = "true";
         if (options.ExposedHeaders.Count > 0)
             answer.AccessControlExposeHeaders = string.Join(", ", options.ExposedHeaders);

@@ -4,14 +4,15 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>A request as it came, unpacked, in memory of the shared pool.</summary>
-/// <param name="share">Holds what the memory takes.</param>
+/// <summary>The decompressed body of an OTLP request, in an array from the shared pool.</summary>
+/// <param name="share">Accounts for the array in the listener's memory budget.</param>
 internal sealed class ExportBody(PushShare share) : IDisposable
 {
-    /// <summary>Taken before any of a body has come: a claimed length costs the sender nothing.</summary>
+    /// <summary>The initial buffer size. It ignores the declared length, because a sender can claim any length for
+    /// free.</summary>
     private const int BufferMin = 32 * 1024;
 
-    /// <summary>Of a claimed length: so many times what has come is taken at once.</summary>
+    /// <summary>The buffer grows towards the declared length by at most this factor at a time.</summary>
     private const int ClaimMax = 32;
 
     private byte[] _bytes = [];
@@ -26,14 +27,14 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     /// <summary>Whether invalid Unicode was replaced.</summary>
     public bool IsRepaired { get; set; }
 
-    /// <summary>Reads to the end.</summary>
-    /// <param name="length">As the request claims it; null: it does not say.</param>
-    /// <param name="encoding">As the request names it; "" for none.</param>
-    /// <param name="bytesMax">Unpacked.</param>
-    /// <exception cref="UnknownEncodingException">The encoding is none of <see cref="BodyEncoding"/>.</exception>
-    /// <exception cref="PushException">The body is not of this encoding.</exception>
-    /// <exception cref="BodyTooLargeException">It is larger.</exception>
-    /// <exception cref="PushesBusyException">Others hold too much.</exception>
+    /// <summary>Reads and decompresses the whole body.</summary>
+    /// <param name="length">The length that the request declares, or null if it declares none.</param>
+    /// <param name="encoding">The encoding that the request declares, or "" for none.</param>
+    /// <param name="bytesMax">The limit on the decompressed size.</param>
+    /// <exception cref="UnknownEncodingException"><see cref="BodyEncoding"/> does not support the encoding.</exception>
+    /// <exception cref="PushException">The body is not valid in this encoding.</exception>
+    /// <exception cref="BodyTooLargeException">The body exceeds <paramref name="bytesMax"/>.</exception>
+    /// <exception cref="PushesBusyException">Other requests have used up the memory budget.</exception>
     public async Task ReadAsync(
         Stream source, long? length, string encoding, long bytesMax, CancellationToken cancel)
     {
@@ -49,8 +50,8 @@ internal sealed class ExportBody(PushShare share) : IDisposable
         }
     }
 
-    /// <summary>Takes bytes that are there already.</summary>
-    /// <exception cref="PushesBusyException">Others hold too much.</exception>
+    /// <summary>Appends bytes that are already in memory.</summary>
+    /// <exception cref="PushesBusyException">Other requests have used up the memory budget.</exception>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         if (_bytes.Length - _used < bytes.Length) Grow(_used + bytes.Length);
@@ -59,8 +60,8 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     }
 
     /// <summary>Replaces invalid UTF-8 in the strings of the request.</summary>
-    /// <returns>False if there is none.</returns>
-    /// <exception cref="PushesBusyException">Others hold too much.</exception>
+    /// <returns>False if there was nothing to repair.</returns>
+    /// <exception cref="PushesBusyException">Other requests have used up the memory budget.</exception>
     public bool TryRepair(OtlpSignal signal)
     {
         if (ExportRepair.Repair(signal, Bytes) is not { } repaired) return false;
@@ -69,7 +70,7 @@ internal sealed class ExportBody(PushShare share) : IDisposable
         return true;
     }
 
-    /// <summary>Hands over the memory and what it holds of the budget.</summary>
+    /// <summary>Transfers the array and its share of the memory budget to the caller.</summary>
     public (byte[] Bytes, PushShare Share) Detach()
     {
         _isDetached = true;
@@ -101,11 +102,11 @@ internal sealed class ExportBody(PushShare share) : IDisposable
         }
     }
 
-    /// <summary>Puts what a block holds in its place.</summary>
+    /// <summary>Replaces the compressed block with its decompressed content.</summary>
     private void Unpack(string encoding, long bytesMax)
     {
         var length = BodyEncoding.RoomFor(encoding, Bytes);
-        // Of zstd that is more than it holds, where its sender did not know either.
+        // For zstd, the length is only an upper bound if the sender did not declare the size.
         if (length > bytesMax && encoding != BodyEncoding.Zstd) throw new BodyTooLargeException(bytesMax);
         var room = (int)Math.Min(length, bytesMax);
         share.Hold(_bytes.Length + (long)room);
@@ -128,6 +129,6 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     }
 }
 
-/// <summary>A request is larger than the listener takes.</summary>
+/// <summary>A request exceeds the listener's size limit.</summary>
 internal sealed class BodyTooLargeException(long bytesMax)
     : Exception($"received message larger than max ({bytesMax} bytes)");

@@ -8,11 +8,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>Takes export requests, whatever they came over, and says when the spool has them.</summary>
-/// <remarks>A request that is put off is taken up again when the same bytes come a second time.</remarks>
+/// <summary>Passes OTLP export requests from either transport to the pipeline, and waits until the spool has stored
+/// them.</summary>
+/// <remarks>If a request times out and the sender retries the same bytes, the retry joins the pending
+/// request.</remarks>
 internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
 {
-    /// <summary>Longest wait for the spool: senders give up after ten seconds, without a reason to show.</summary>
+    /// <summary>The longest wait for the spool. Senders time out after ten seconds, and would then have no reason to
+    /// show.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
@@ -37,14 +40,14 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
 
     public ListenerProgress Progress => intake.Progress;
 
-    /// <summary>Counts a request, whatever was wrong with it.</summary>
-    /// <param name="status">In the words of the protocol.</param>
+    /// <summary>Counts a response by protocol and status, whether or not it was a success.</summary>
+    /// <param name="status">The HTTP status code, or the name of the gRPC status.</param>
     public void Answered(string protocol, string status) => _answers.With(host.Id, protocol, status).Increment();
 
-    /// <param name="body">Taken over, with the share that it holds.</param>
-    /// <param name="timeout">How long the sender waits; null: it does not say.</param>
-    /// <param name="sender">Its address.</param>
-    /// <param name="metadata">Null: nothing else is kept of the request.</param>
+    /// <param name="body">The request. This method takes ownership of it and of its share of the memory budget.</param>
+    /// <param name="timeout">How long the sender waits, or null if it is unknown.</param>
+    /// <param name="sender">The sender's address.</param>
+    /// <param name="metadata">The headers and user name to propagate, or null if there are none.</param>
     public async ValueTask<RpcStatus> TakeAsync(
         OtlpSignal signal, ExportBody body, TimeSpan? timeout, IPAddress? sender, RequestMetadata? metadata,
         CancellationToken gone)
@@ -104,7 +107,7 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
             var (bytes, share) = body.Detach();
             var batch = new TelemetryBatch(signal, bytes, length, facts)
             {
-                // A socket for both versions of IP gives IPv4 addresses in the form of IPv6.
+                // A dual-stack socket reports IPv4 addresses as IPv4-mapped IPv6 addresses.
                 Sender = sender?.IsIPv4MappedToIPv6 == true ? sender.MapToIPv4() : sender,
                 Metadata = metadata,
             };
@@ -120,7 +123,7 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
         var wait = timeout < DurableTimeout ? timeout.Value : DurableTimeout;
         if (!await IsDurableAsync(push, wait, gone))
             return new(RpcCode.Unavailable, "the pipeline is too slow: the data is not stored yet", RetryAfter);
-        // Not to be repeated: the other destinations have stored it.
+        // The status is not retryable, because the other destinations have already stored the data.
         return push.Batches is [TelemetryBatch { Metadata.Refusal: { } refusal }]
             ? new RpcStatus(RpcCode.InvalidArgument, refusal) : new RpcStatus(RpcCode.Ok, "");
     }

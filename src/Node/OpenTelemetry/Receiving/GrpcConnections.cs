@@ -5,12 +5,13 @@ using Weir.Node.Platform.Http;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>How the gRPC listener keeps its connections: their streams, pings and age.</summary>
+/// <summary>Applies the gRPC listener's connection settings: the limit on streams, the pings and the maximum
+/// age.</summary>
 internal sealed class GrpcConnections(GrpcListenerOptions options, TimeProvider time)
 {
     private readonly KeepAliveParameterOptions _keep = options.KeepAlive?.Parameters ?? new();
 
-    /// <summary>Null: the listener's usual time.</summary>
+    /// <summary>The configured idle timeout, or null for the listener's default.</summary>
     public TimeSpan? IdleTimeout => _keep.ConnectionIdleMax > TimeSpan.Zero ? _keep.ConnectionIdleMax : null;
 
     public void SetLimits(Http2Limits limits)
@@ -20,7 +21,8 @@ internal sealed class GrpcConnections(GrpcListenerOptions options, TimeProvider 
         if (_keep.Timeout > TimeSpan.Zero) limits.KeepAlivePingTimeout = PingTimes.Round(_keep.Timeout);
     }
 
-    /// <summary>Sends old connections away, so that their clients spread over the nodes behind a balancer.</summary>
+    /// <summary>Closes connections at their maximum age, so that clients spread over the nodes behind a load
+    /// balancer.</summary>
     public ConnectionDelegate LimitAge(ConnectionDelegate next) => _keep.ConnectionAgeMax <= TimeSpan.Zero
         ? next
         : async connection =>

@@ -6,16 +6,18 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>What the gRPC listener answers: one message in, one out, the status in the trailers.</summary>
+/// <summary>The request handlers of the gRPC listener. Each call has one request and one response, with the status in
+/// the trailers.</summary>
 internal sealed class GrpcRoutes(
     ExportIntake intake, PushBudget budget, ListenerAccess access, GrpcListenerOptions options)
 {
     private const string ContentType = "application/grpc";
 
-    // An answer without fields: all was taken.
+    // An empty response message, which means that all records were accepted.
     private static readonly byte[] Accepted = new byte[GrpcFrame.HeaderBytes];
 
-    /// <param name="signals">Those that somebody wants; others are unimplemented.</param>
+    /// <param name="signals">The signals that have a consumer. Calls for the others get the status
+    /// Unimplemented.</param>
     public void Map(IEndpointRouteBuilder routes, IReadOnlyCollection<OtlpSignal> signals)
     {
         foreach (var (signal, path) in ((OtlpSignal, string)[])
@@ -97,7 +99,7 @@ internal sealed class GrpcRoutes(
             throw new PushException("the message is shorter than its declared length");
     }
 
-    /// <summary>Whether a client of gRPC sent it.</summary>
+    /// <summary>Whether the request is a gRPC call.</summary>
     public static bool IsCall(HttpRequest request) => HttpProtocol.IsHttp2(request.Protocol)
         && request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true;
 
@@ -111,7 +113,7 @@ internal sealed class GrpcRoutes(
         response.Headers[PushAnswer.AllStreamsHeader] = "1";
         response.Headers["grpc-accept-encoding"] = $"identity,{BodyEncoding.Supported.Replace(" ", "")}";
         if (status.Code == RpcCode.Ok) await response.Body.WriteAsync(Accepted, context.RequestAborted);
-        // Trailers need a body, or at least a head that has left.
+        // Trailers can only follow a body, or headers that were already sent.
         else await response.StartAsync(context.RequestAborted);
         response.AppendTrailer("grpc-status", ((int)status.Code).ToString(CultureInfo.InvariantCulture));
         if (status.Code == RpcCode.Ok) return;
@@ -131,8 +133,8 @@ internal sealed class GrpcRoutes(
         _ => StatusCodes.Status400BadRequest,
     };
 
-    /// <summary>Reads a number of at most eight digits and its unit.</summary>
-    /// <returns>Null where there is none.</returns>
+    /// <summary>Parses a <c>grpc-timeout</c> header: a number of at most eight digits and its unit.</summary>
+    /// <returns>Null if the header is missing or invalid, or its unit is nanoseconds.</returns>
     internal static TimeSpan? TimeoutOf(string header)
     {
         if (header.Length is < 2 or > 9
@@ -147,7 +149,7 @@ internal sealed class GrpcRoutes(
             'u' => TimeSpan.TicksPerMicrosecond,
             _ => 0,
         };
-        // Longer ones do not fit into a timer, and nobody means them.
+        // Capped at a day. Much longer timeouts do not fit into a timer, and are never meant seriously.
         return ticks == 0 ? null : TimeSpan.FromTicks(Math.Min(number * ticks, TimeSpan.TicksPerDay));
     }
 }

@@ -9,7 +9,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>What the HTTP listener answers.</summary>
+/// <summary>The request handlers of the OTLP HTTP listener.</summary>
 internal sealed class HttpRoutes(
     ExportIntake intake, PushBudget budget, ListenerAccess access, HttpListenerOptions options, TimeProvider time)
 {
@@ -23,7 +23,7 @@ internal sealed class HttpRoutes(
 
     private readonly CorsRules _cors = new(options.Cors);
 
-    /// <param name="signals">Those that somebody wants; others get 404.</param>
+    /// <param name="signals">The signals that have a consumer. Requests for the others get 404.</param>
     public void Map(IEndpointRouteBuilder routes, IEnumerable<OtlpSignal> signals)
     {
         foreach (var signal in signals)
@@ -144,7 +144,7 @@ internal sealed class HttpRoutes(
         }
     }
 
-    /// <returns>The request in protobuf; the one in JSON is disposed.</returns>
+    /// <returns>The request converted to protobuf. The JSON body is disposed.</returns>
     private ExportBody Convert(OtlpSignal signal, ExportBody json)
     {
         var converter = new OtlpJson();

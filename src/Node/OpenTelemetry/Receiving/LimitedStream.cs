@@ -2,7 +2,7 @@ using Weir.Node.Platform;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>The next bytes of a stream, as a stream that ends after them.</summary>
+/// <summary>A stream that ends after the next <paramref name="length"/> bytes of another stream.</summary>
 internal sealed class LimitedStream(Stream source, long length) : SequentialStream
 {
     private long _left = length;

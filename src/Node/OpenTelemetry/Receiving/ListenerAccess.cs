@@ -4,15 +4,15 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>Who may send to a listener, by the handler that its <c>auth</c> names.</summary>
+/// <summary>Authenticates the requests to a listener with the handler that its <c>auth</c> argument names.</summary>
 internal sealed class ListenerAccess
 {
     private readonly ServerAuthentication? _server;
     private readonly HttpBasicOptions? _basic;
     private readonly byte[] _token = [];
 
-    /// <param name="handler">Null: everybody.</param>
-    /// <exception cref="IOException">A listener cannot use it.</exception>
+    /// <param name="handler">Null allows all requests.</param>
+    /// <exception cref="IOException">The handler is only for clients, or has an empty token.</exception>
     public ListenerAccess(IAuthenticationHandler? handler)
     {
         if (handler is null) return;
@@ -25,10 +25,10 @@ internal sealed class ListenerAccess
         else _token = RequestCredentials.HashOf(_server.Token.Reveal());
     }
 
-    /// <summary>What is asked for, as a header of the answer says it.</summary>
+    /// <summary>The value of the <c>WWW-Authenticate</c> response header.</summary>
     public string Challenge => _basic is null ? "Bearer realm=\"weir\"" : "Basic realm=\"weir\"";
 
-    /// <summary>Of everybody who is let in; "" where no name is asked for.</summary>
+    /// <summary>The user name of every authenticated request, or "" without basic authentication.</summary>
     public string Username => _server?.Username ?? "";
 
     /// <summary>Whether a header carries the credentials.</summary>

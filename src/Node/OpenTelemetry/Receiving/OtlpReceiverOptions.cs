@@ -238,7 +238,7 @@ public sealed record HttpListenerOptions : IValidated, IListenerOptions
         }
     }
 
-    /// <param name="encoding">As a request names it; "" for none.</param>
+    /// <param name="encoding">The encoding that a request declares, or "" for none.</param>
     internal bool Takes(string encoding) => Compressions.Count == 0
         || Compressions.Any(allowed => BodyEncoding.NameOf(allowed) == BodyEncoding.NameOf(encoding));
 }
@@ -298,7 +298,7 @@ public sealed record ListenerTlsOptions : IValidated
     [Argument("ca_file")]
     public string AuthoritiesFile { get; init; } = "";
 
-    /// <summary>Has no effect, for the same reason.</summary>
+    /// <summary>Has no effect on a listener, as in Alloy: use <c>client_ca_file</c>.</summary>
     [Argument("ca_pem")]
     public string AuthoritiesPem { get; init; } = "";
 

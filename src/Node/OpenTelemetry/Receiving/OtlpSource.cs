@@ -11,17 +11,18 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>What the admin endpoint shows of the source.</summary>
-/// <param name="Grpc">Where it listens, with its port; null: it does not.</param>
-/// <param name="Http">Likewise.</param>
+/// <summary>The status of <c>otelcol.receiver.otlp</c> in the admin API.</summary>
+/// <param name="Grpc">The address and port of the gRPC listener, or null if it is not listening.</param>
+/// <param name="Http">The address and port of the HTTP listener, or null if it is not listening.</param>
 public sealed record OtlpStatus(Uri? Grpc, Uri? Http);
 
-/// <summary><c>otelcol.receiver.otlp</c>: takes logs, metrics and traces by OTLP, and answers when the spool has
-/// them.</summary>
+/// <summary>Runs <c>otelcol.receiver.otlp</c>: receives logs, metrics and traces over OTLP, and responds once the spool
+/// has stored them.</summary>
 internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions)
     : Component<OtlpReceiverOptions>(host), IProgressSource
 {
-    /// <summary>At once, on each listener. Every process of a fleet keeps one to its gateway.</summary>
+    /// <summary>The limit on concurrent connections for each listener. It is high because every sending process keeps
+    /// one open to its gateway.</summary>
     private const int ConnectionsMax = 20_000;
 
     private const string Grpc = "grpc", Http = "http";
@@ -48,7 +49,8 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
             either => _listeners.RunAsync(_arguments, options => Plan(options, exports), either), cancel);
     }
 
-    /// <summary>Arguments that are not the listeners' leave them alone.</summary>
+    /// <summary>Applies new options. The listeners restart only if their own settings or the consumed signals have
+    /// changed.</summary>
     protected override ValueTask ApplyAsync(OtlpReceiverOptions options, CancellationToken cancel) =>
         _arguments.ReplaceAsync(options, goesOn: _arguments.Current is { } before
             && OptionEquality.AreEqual(before.Http, options.Http) && OptionEquality.AreEqual(before.Grpc, options.Grpc)
@@ -105,7 +107,7 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     private HttpListenerPlan CreatePlan(
         string endpoint, ListenerSettings settings, Func<Action<IEndpointRouteBuilder>> createRoutes, bool asksWho)
     {
-        _ = ListenAddress.TryParse(endpoint, out var address); // checked when the options were
+        _ = ListenAddress.TryParse(endpoint, out var address); // already validated with the options
         return new HttpListenerPlan(
             address!, settings with { Progress = _progress, Log = Log }, createRoutes, asksWho ? null : OpenWarning);
     }
@@ -113,7 +115,7 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     private static bool AsksWho(IAuthenticationHandler? handler, ListenerTlsOptions? tls) =>
         handler?.Server is not null || tls?.ClientAuthoritiesFile.Length > 0;
 
-    /// <summary>The consumers of the source.</summary>
+    /// <summary>Sends each received batch to the consumers in the <c>output</c> block.</summary>
     private sealed class TelemetryTarget(Func<TelemetryOutputOptions> output) : IPushTarget
     {
         private readonly TelemetryFanOut _inlet = new(output);

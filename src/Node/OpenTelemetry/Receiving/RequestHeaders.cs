@@ -2,18 +2,18 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary>What a listener keeps of the head of a request.</summary>
+/// <summary>Selects the request headers that a listener propagates with the telemetry.</summary>
 internal static class RequestHeaders
 {
-    /// <summary>Beginnings of the names of headers that a sender or a proxy sets anew for each attempt.</summary>
+    /// <summary>The name prefixes of headers that a sender or a proxy changes with each attempt.</summary>
     private static readonly string[] OfAttempt =
     [
         "grpc-", "trace", "b3", "x-b3-", "x-request-", "x-envoy-", "x-forwarded-", "x-amzn-trace-", "content-", "date",
         "retry-",
     ];
 
-    /// <param name="hasHeaders">As <c>include_metadata</c> says.</param>
-    /// <returns>Null where there is nothing to keep.</returns>
+    /// <param name="hasHeaders">The value of <c>include_metadata</c>.</param>
+    /// <returns>Null if there are no headers or user name to keep.</returns>
     public static RequestMetadata? Keep(HttpRequest request, bool hasHeaders, ListenerAccess access)
     {
         if (!hasHeaders && access.Username.Length == 0) return null;
@@ -24,8 +24,8 @@ internal static class RequestHeaders
         return new RequestMetadata(headers, access.Username);
     }
 
-    /// <summary>Is the same for all attempts of a request, and tells it from the same bytes of another
-    /// tenant.</summary>
+    /// <summary>Returns a key from the headers that is the same for all retries of a request, and distinguishes it from
+    /// another tenant's identical body.</summary>
     public static string IdentityOf(RequestMetadata? request) => request is null ? "" : string.Join('\n',
         request.Headers.Where(header => !IsOfAttempt(header.Key))
             .Select(header => $"{header.Key.ToUpperInvariant()}: {header.Value}").Order(StringComparer.Ordinal));
