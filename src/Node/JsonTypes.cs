@@ -60,8 +60,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node;
 
-/// <summary>All that is written and read as JSON. The compiler generates the code: the native build has no reflection
-/// that could do it. What is missing here throws where it is used, in every build.</summary>
+/// <summary>Lists every type that is serialised as JSON. The compiler generates the code, because the native build has
+/// no reflection. Serialising a type that is missing here throws, in every build.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 // Answers of the admin endpoint.
 [JsonSerializable(typeof(ActorStatus))]
@@ -125,13 +125,13 @@ namespace Weir.Node;
 [JsonSerializable(typeof(HostPlan))]
 [JsonSerializable(typeof(NodePlanSetup))]
 [JsonSerializable(typeof(PlanReport))]
-// Answers in the words of Alloy, Promtail and Loki.
+// Responses in the formats of Alloy, Promtail and Loki.
 [JsonSerializable(typeof(IEnumerable<AlloyComponent>))]
 [JsonSerializable(typeof(List<AlloyField>))]
 [JsonSerializable(typeof(List<AlloyValue>))]
 [JsonSerializable(typeof(IEnumerable<PromtailJob>))]
 [JsonSerializable(typeof(JsonObject))]
-// What nodes answer each other.
+// Responses between nodes.
 [JsonSerializable(typeof(DeadLetterContent))]
 [JsonSerializable(typeof(DiscardAnswer))]
 [JsonSerializable(typeof(DrainAnswer))]
@@ -147,7 +147,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ResendAnswer))]
 [JsonSerializable(typeof(SearchPart))]
 [JsonSerializable(typeof(StreamCounts))]
-// Requests, and what is read back from a file.
+// Requests, and state that is stored in files.
 [JsonSerializable(typeof(ChosenLetters))]
 [JsonSerializable(typeof(PlanRequest))]
 [JsonSerializable(typeof(FileRestartRequest))]
@@ -159,7 +159,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(List<RolloutEntry>))]
 [JsonSerializable(typeof(StoredRevision))]
 [JsonSerializable(typeof(XRayRequest))]
-// How components are.
+// The statuses of components.
 [JsonSerializable(typeof(object))]
 [JsonSerializable(typeof(ApiStatus))]
 [JsonSerializable(typeof(ConfigurationStatus))]
@@ -179,7 +179,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ScrapeStatus))]
 [JsonSerializable(typeof(SyslogStatus))]
 [JsonSerializable(typeof(UnixStatus))]
-// What other programs send.
+// Data that other programs send.
 [JsonSerializable(typeof(CloudWatchMessage))]
 [JsonSerializable(typeof(DataObject))]
 [JsonSerializable(typeof(FirehoseRequest))]
@@ -197,7 +197,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ObjectList<Workload>))]
 internal sealed partial class JsonTypes : JsonSerializerContext
 {
-    // Before anything of the program runs: options cannot be changed once they are used.
+    // This runs before any other code, because serializer options cannot be changed after their first use.
     [ModuleInitializer]
     internal static void Register()
     {
@@ -220,7 +220,8 @@ internal sealed partial class JsonTypes : JsonSerializerContext
         }
     }
 
-    /// <summary>An enumeration that is not named here is written as a number.</summary>
+    /// <summary>Serialises an enum by name. Enums that are not registered with this method are written as
+    /// numbers.</summary>
     private static void WriteAsText<T>(JsonSerializerOptions options)
         where T : struct, Enum => options.Converters.Add(new JsonStringEnumConverter<T>(options.PropertyNamingPolicy));
 }
