@@ -1,9 +1,9 @@
 namespace Weir.Node.Platform.Http;
 
-/// <summary>Times between pings of HTTP/2, and for their answers.</summary>
+/// <summary>Adjusts the intervals and timeouts of HTTP/2 pings to the runtime's limits.</summary>
 internal static class PingTimes
 {
-    /// <summary>The runtime refuses shorter ones, in clients and in servers.</summary>
+    /// <summary>The runtime rejects shorter times, in both clients and servers.</summary>
     private static readonly TimeSpan Min = TimeSpan.FromSeconds(1);
 
     public static TimeSpan Round(TimeSpan time) => time < Min ? Min : time;

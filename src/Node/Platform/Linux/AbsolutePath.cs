@@ -1,14 +1,15 @@
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Paths as Alloy names files: from the root, without <c>.</c>, <c>..</c> and doubled slashes.</summary>
-/// <remarks>By the text alone, as Go's <c>filepath.Abs</c>: a link before <c>..</c> is not followed.</remarks>
+/// <summary>Normalizes paths as Alloy does: absolute, and without <c>.</c>, <c>..</c> or repeated slashes.</summary>
+/// <remarks>It works on the text alone, like Go's <c>filepath.Abs</c>: a link before <c>..</c> is not
+/// followed.</remarks>
 internal static class AbsolutePath
 {
-    /// <param name="path">One without a leading slash is taken from the working directory.</param>
+    /// <param name="path">A relative path is resolved against the working directory.</param>
     public static string Of(string path) =>
         "/" + string.Join('/', NamesOf(path.StartsWith('/') ? path : $"{Environment.CurrentDirectory}/{path}"));
 
-    /// <summary>The names between the slashes of a path from the root.</summary>
+    /// <summary>Splits an absolute path into its segments, resolving <c>.</c> and <c>..</c>.</summary>
     public static List<string> NamesOf(string path)
     {
         var names = new List<string>();

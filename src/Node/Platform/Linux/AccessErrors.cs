@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Tells a missing permission from other failures of a system call.</summary>
+/// <summary>Distinguishes a missing permission from other failures of a system call.</summary>
 internal static class AccessErrors
 {
     private const int NotPermitted = 1; // EPERM

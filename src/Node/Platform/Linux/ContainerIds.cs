@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Containers' ids as they stand in the paths of cgroups.</summary>
+/// <summary>Extracts container ids from cgroup paths.</summary>
 internal static class ContainerIds
 {
     private const int Length = 64;
@@ -35,7 +35,7 @@ internal static class ContainerIds
             text = text[(start + 1)..];
             var end = text.IndexOfAnyExcept(Digits);
             if (end < 0) end = text.Length;
-            // The last part of a path, with or without an ending.
+            // The id must be the last segment of a path, with or without an extension.
             if (end == Length && (end == text.Length || text[end] is (byte)'.' or (byte)'\n'))
                 return Encoding.ASCII.GetString(text[..end]);
         }

@@ -5,24 +5,27 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>What tells one file from another on this host, whatever its name.</summary>
+/// <summary>Identifies a file on this host, independently of its name.</summary>
 internal readonly record struct FileIdentity(ulong Device, ulong Inode);
 
 internal enum FileKind : byte { Regular, Directory, Other }
 
-/// <summary>What the file system says about a file now.</summary>
-/// <param name="Links">0: unlinked, alive only through open descriptors.</param>
-/// <param name="Size">Bytes.</param>
-/// <param name="Modified">When its bytes were last changed, nanoseconds since the epoch.</param>
-/// <param name="Changed">When its bytes, its name or its rights were last changed, likewise.</param>
-/// <param name="Born">Nanoseconds since the epoch; 0 where the file system does not record it.</param>
+/// <summary>The current metadata of a file, from <c>statx</c>.</summary>
+/// <param name="Links">The number of hard links. 0 means that the file is deleted, and exists only through open
+/// descriptors.</param>
+/// <param name="Size">The size in bytes.</param>
+/// <param name="Modified">When the content was last changed, in nanoseconds since the epoch.</param>
+/// <param name="Changed">When the content, name or permissions were last changed, in nanoseconds since the
+/// epoch.</param>
+/// <param name="Born">When the file was created, in nanoseconds since the epoch; 0 if the file system does not record
+/// it.</param>
 internal readonly record struct FileFacts(
     FileIdentity Identity, FileKind Kind, uint Links, long Size, long Modified, long Changed, long Born)
 {
     private const uint BirthKnown = 0x800;
 
-    /// <summary>Follows symbolic links.</summary>
-    /// <returns>False with the error number when there is nothing or it may not be looked at.</returns>
+    /// <summary>Reads a file's metadata, following symbolic links.</summary>
+    /// <returns>False, with the error number, if the file does not exist or cannot be accessed.</returns>
     public static unsafe bool TryRead(string path, out FileFacts facts, out int error)
     {
         StatxBuffer buffer;
@@ -98,7 +101,7 @@ internal static class FileErrors
     public static string Text(int error) => ToFault(error).Message;
 }
 
-/// <summary>Opens files for reading without ever waiting, and asks what the framework does not.</summary>
+/// <summary>Opens files for reading without blocking, and makes file system queries that .NET does not offer.</summary>
 internal static class NativeFile
 {
     private static readonly HashSet<long> RemoteFileSystems =
@@ -115,10 +118,10 @@ internal static class NativeFile
         0x786f4256, // VirtualBox shared folders
     ];
 
-    /// <returns>Null with the error number.</returns>
+    /// <returns>Null if the file cannot be opened; the error number is then set.</returns>
     public static SafeFileHandle? TryOpen(string path, out int error)
     {
-        // To note when a file was read would write to the disk, for each read of a log that grows.
+        // O_NOATIME, because updating the access time would write to the disk for each read of a growing log.
         var flags = LibC.OpenReadOnly | LibC.OpenNonBlocking | LibC.OpenCloseOnExec | LibC.OpenNoTerminal
             | LibC.OpenNoAccessTime;
         for (;;)
@@ -127,7 +130,7 @@ internal static class NativeFile
             error = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
             if (descriptor >= 0) return new SafeFileHandle(descriptor, ownsHandle: true);
             if (error == LibC.ErrorNotPermitted && (flags & LibC.OpenNoAccessTime) != 0)
-                flags &= ~LibC.OpenNoAccessTime; // only a file's owner may ask for that
+                flags &= ~LibC.OpenNoAccessTime; // only a file's owner may use O_NOATIME
             else if (error != LibC.ErrorInterrupted) return null;
         }
     }
@@ -139,7 +142,8 @@ internal static class NativeFile
         return error is LibC.ErrorAccess or LibC.ErrorNotPermitted;
     }
 
-    /// <summary>Another host may change the file without this kernel's notice: inotify says nothing there.</summary>
+    /// <summary>Whether the file may be on a network or shared file system, where inotify misses the changes made by
+    /// other hosts.</summary>
     public static unsafe bool IsRemote(SafeFileHandle handle)
     {
         var buffer = stackalloc long[64]; // struct statfs is 120 bytes at the most
@@ -147,7 +151,7 @@ internal static class NativeFile
             || RemoteFileSystems.Contains(buffer[0] & 0xffff_ffff);
     }
 
-    /// <returns>Where the next byte that is no hole lies, at or after <paramref name="offset"/>; -1: there is
+    /// <returns>The offset of the next byte at or after <paramref name="offset"/> that is not in a hole; -1 if there is
     /// none.</returns>
     public static long NextData(SafeFileHandle handle, long offset)
     {

@@ -2,15 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Where a file really is, and whose it is.</summary>
-/// <param name="RealPath">Without symbolic links.</param>
+/// <summary>The real path, owner and permissions of a file.</summary>
+/// <param name="RealPath">The path with symbolic links resolved.</param>
 /// <param name="Permissions">The nine bits of read, write and execute.</param>
 internal readonly record struct FileOwnership(string RealPath, uint User, uint Group, int Permissions)
 {
     private const int PathBytesMax = 4096;
     private const int PermissionBits = 0x1ff;
 
-    /// <returns>Null: there is no such file, or it may not be looked at.</returns>
+    /// <returns>Null if the file does not exist or cannot be accessed.</returns>
     public static unsafe FileOwnership? Find(string path)
     {
         StatxBuffer file;

@@ -7,14 +7,13 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>What inotify told: bytes were added, or a name, a link count or a permission changed.</summary>
+/// <summary>The kind of change that inotify reported: new content, or a change of a name, link count or
+/// permission.</summary>
 internal enum FileChange : byte { Content, Name }
 
 /// <summary>The process's one inotify instance and the thread that reads it.</summary>
-/// <remarks>
-/// A file is watched by its inode (through its open descriptor), so it stays watched when it is renamed; a directory is
-/// watched for names that appear in it. Where a watch cannot be had (none left, or none possible) the caller polls.
-/// </remarks>
+/// <remarks>A file is watched by its inode, through its open descriptor, so it stays watched when it is renamed. A
+/// directory is watched for new names. If a watch is impossible, or the limit is reached, the caller polls.</remarks>
 public sealed unsafe class FileWatches : IDisposable
 {
     private const uint FileMask =
@@ -22,12 +21,13 @@ public sealed unsafe class FileWatches : IDisposable
 
     private const uint DirectoryMask = LibC.InotifyCreate | LibC.InotifyMovedTo;
 
-    // Between two reads of the queue. The first event after a quiet time is told at once; all that follow are told
-    // together nine times a second, so that a hundred busy files are read in one go and each gives some lines a read.
+    // The pause between two reads of the queue. The first event after a quiet period is reported at once. Later ones
+    // are batched nine times a second, so that a hundred busy files are read together, and each read returns several
+    // lines.
     private const int MergeMilliseconds = 110;
 
-    // Files that are told of new bytes each time; the others wait for their turn. A read costs as much as dozens of
-    // lines do, so where thousands of files are written, each is read less often and gives more lines a read.
+    // How many files are notified of new data in one round; the others wait for their turn. A read costs as much as
+    // dozens of lines, so when thousands of files are written, each is read less often and returns more lines per read.
     internal const int ToldAtOnceMax = 1000;
 
     private const int EventsBytes = 64 * 1024;
@@ -35,16 +35,16 @@ public sealed unsafe class FileWatches : IDisposable
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, Sharing> _watches = [];
-    private readonly Queue<Watch> _grown = []; // to be told of new bytes
+    private readonly Queue<Watch> _grown = []; // watches that wait to be notified of new data
     private readonly IProcessLog _log;
     private readonly int _inotify;
     private readonly int _stop;
     private readonly Thread? _reader;
-    private long _removals; // of descriptors, counted after the kernel has ended them
+    private long _removals; // watch descriptors removed so far, counted after the kernel has ended them
     private bool _complained;
     private bool _disposed;
 
-    /// <param name="enabled">False polls everything, as on systems without inotify.</param>
+    /// <param name="enabled">False makes callers poll everything, as on systems without inotify.</param>
     public FileWatches(IProcessLog log, bool enabled = true)
     {
         _log = log;
@@ -60,9 +60,10 @@ public sealed unsafe class FileWatches : IDisposable
         _reader.Start();
     }
 
-    /// <summary>Watches what the descriptor is open on, under whatever name.</summary>
-    /// <param name="changed">Returns false to be told of new bytes again, with the next changes.</param>
-    /// <returns>Null: it must be polled.</returns>
+    /// <summary>Watches the file that the descriptor refers to, even after a rename.</summary>
+    /// <param name="changed">Called for each change. It returns false to be notified of the new data again in the next
+    /// round.</param>
+    /// <returns>Null if the file cannot be watched, and must be polled.</returns>
     internal IDisposable? TryWatch(SafeFileHandle file, Func<FileChange, bool> changed)
     {
         if (_inotify < 0 || NativeFile.IsRemote(file)) return null;
@@ -71,10 +72,10 @@ public sealed unsafe class FileWatches : IDisposable
     }
 
     /// <summary>Watches for a name that appears in a directory.</summary>
-    /// <param name="name">Null: any name.</param>
+    /// <param name="name">The name to wait for; null for any name.</param>
     /// <param name="before">The result of the same call earlier. It is returned if it still watches the directory at
     /// this path; otherwise the caller disposes it.</param>
-    /// <returns>Null: it must be polled.</returns>
+    /// <returns>Null if the directory cannot be watched, and must be polled.</returns>
     internal IDisposable? TryWatch(
         string directory, string? name, Action<FileChange> changed, IDisposable? before = null) =>
         _inotify < 0 ? null : TryAdd(directory, DirectoryMask, name ?? "", change =>
@@ -129,7 +130,7 @@ public sealed unsafe class FileWatches : IDisposable
 
                 if (!_watches.TryGetValue(descriptor, out var sharing))
                 {
-                    if (removals != _removals) continue; // the descriptor may be one of those
+                    if (removals != _removals) continue; // this descriptor may have been removed meanwhile
                     _watches[descriptor] = sharing = new Sharing();
                 }
                 else if (before is { IsRemoved: false } && before.Descriptor == descriptor) return before;
@@ -188,7 +189,7 @@ public sealed unsafe class FileWatches : IDisposable
         }
     }
 
-    /// <returns>Whether all have been told.</returns>
+    /// <returns>Whether all waiting watches have been notified.</returns>
     private bool TellGrown()
     {
         lock (_lock)
@@ -214,7 +215,7 @@ public sealed unsafe class FileWatches : IDisposable
             var nameLength = BinaryPrimitives.ReadInt32LittleEndian(events[12..]);
             var name = events.Slice(EventHeaderBytes, nameLength);
             events = events[(EventHeaderBytes + nameLength)..];
-            lock (_lock) // the callbacks only set a flag and pulse
+            lock (_lock) // the callbacks only set a flag and wake a loop
             {
                 if ((mask & LibC.InotifyOverflow) != 0) TellAll();
                 else if (_watches.TryGetValue(descriptor, out var sharing)) Tell(sharing, mask, name);
@@ -225,7 +226,8 @@ public sealed unsafe class FileWatches : IDisposable
         }
     }
 
-    /// <summary>The queue overflowed: anything may have happened.</summary>
+    /// <summary>Notifies all watches after the inotify queue has overflowed, because any event may have been
+    /// lost.</summary>
     private void TellAll()
     {
         foreach (var sharing in _watches.Values)
@@ -245,7 +247,7 @@ public sealed unsafe class FileWatches : IDisposable
         }
     }
 
-    /// <summary>The watches of one file or directory. In a directory thousands may wait, each for its own
+    /// <summary>The watches that share one inotify descriptor. A directory can have thousands, each waiting for its own
     /// name.</summary>
     private sealed class Sharing
     {
@@ -268,7 +270,7 @@ public sealed unsafe class FileWatches : IDisposable
             return true;
         }
 
-        /// <param name="name">Empty: what happened concerns all.</param>
+        /// <param name="name">The name in the event; empty if the event concerns all watches.</param>
         public List<Watch> Find(ReadOnlySpan<byte> name) => _named is null ? _unnamed
             : name.IsEmpty ? [.. _unnamed, .. _named.Values.SelectMany(alike => alike)]
             : [.. _unnamed, .. _named.GetValueOrDefault(Encoding.UTF8.GetString(name), [])];
@@ -284,7 +286,7 @@ public sealed unsafe class FileWatches : IDisposable
 
         public Func<FileChange, bool> Changed { get; } = changed;
 
-        /// <summary>It waits to be told of new bytes.</summary>
+        /// <summary>Whether the watch is queued to be notified of new data.</summary>
         public bool HasGrown { get; set; }
 
         public bool IsRemoved { get; set; }

@@ -1,8 +1,9 @@
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Has young garbage collected early, where that is cheap. The runtime has one limit for it: a small one costs
-/// a thousand tenants a fifth of their CPU, a large one a quiet host 10 MB.</summary>
-/// <param name="gapFactor">Between two collections lie so many times the length of one, at the least.</param>
+/// <summary>Triggers early collections of young garbage when they are cheap. The runtime has only a fixed budget for
+/// that: a small one costs a node with a thousand tenants a fifth of its CPU, and a large one costs a quiet host 10
+/// MB.</summary>
+/// <param name="gapFactor">The time between two collections is at least this multiple of a collection's pause.</param>
 internal class GarbagePace(TimeProvider time, int gapFactor = 100)
 {
     /// <summary>A host with 400 lines a second allocates this much in about five seconds.</summary>
@@ -18,7 +19,8 @@ internal class GarbagePace(TimeProvider time, int gapFactor = 100)
     /// <summary>Compactions take at most a fifth of the time.</summary>
     private const int CompactionGapFactor = 5;
 
-    /// <summary>Below <see cref="BytesMax"/> a collection saves less, so only a quiet node pays for it.</summary>
+    /// <summary>The minimum time between collections below <see cref="BytesMax"/>. They save less, so only a quiet node
+    /// runs them.</summary>
     private static readonly TimeSpan EarlyGap = TimeSpan.FromSeconds(5);
 
     private (long Allocated, long At, TimeSpan Took) _compacted;
@@ -40,7 +42,8 @@ internal class GarbagePace(TimeProvider time, int gapFactor = 100)
         }
     }
 
-    /// <summary>Call it now and then while there is work, from one thread at a time.</summary>
+    /// <summary>Collects or compacts the heap if that is due. Call it periodically while there is work, from one thread
+    /// at a time.</summary>
     public void Look()
     {
         if (Allocated - _compacted.Allocated >= BytesMax && Load > LoadMax
@@ -62,8 +65,8 @@ internal class GarbagePace(TimeProvider time, int gapFactor = 100)
         _seen = (Count, Allocated, time.GetTimestamp());
     }
 
-    /// <summary>Includes generation 1. The position of each quiet source survives one collection and is then replaced,
-    /// which with 3,000 files would leave 40 MB of garbage there.</summary>
+    /// <summary>Collects generations 0 and 1. The position of each quiet source survives one collection and is then
+    /// replaced, which with 3,000 files would leave 40 MB of garbage in generation 1.</summary>
     protected virtual void Collect() => GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
 
     protected virtual void Compact() =>

@@ -13,7 +13,7 @@ internal sealed partial class HandedSockets
     private const int FirstDescriptor = 3;
     private const int ShutRead = 0;
 
-    /// <summary>As in <c>weir.socket</c>.</summary>
+    /// <summary>The listen backlog, as in <c>weir.socket</c>.</summary>
     private const int Backlog = 4096;
 
     private readonly Lock _lock = new();
@@ -36,10 +36,11 @@ internal sealed partial class HandedSockets
         }
     }
 
-    /// <summary>Those of this process.</summary>
+    /// <summary>The sockets that systemd has passed to this process.</summary>
     public static HandedSockets OfProcess { get; } = new(Environment.GetEnvironmentVariable);
 
-    /// <summary>Addresses that no listener has asked for: whoever connects to them waits in vain.</summary>
+    /// <summary>The addresses that no listener has claimed. Clients that connect to them never get a
+    /// response.</summary>
     public IReadOnlyList<IPEndPoint> Unused
     {
         get
@@ -48,7 +49,8 @@ internal sealed partial class HandedSockets
         }
     }
 
-    /// <returns>Null when systemd has none of this address. Disposing it does not close systemd's.</returns>
+    /// <returns>A duplicate of systemd's socket for this address, or null if there is none. Disposing it does not close
+    /// systemd's socket.</returns>
     public Socket? Find(IPEndPoint address, SocketType type)
     {
         foreach (var socket in _sockets)
@@ -62,8 +64,8 @@ internal sealed partial class HandedSockets
         return null;
     }
 
-    /// <returns>One of the same port and another address, which is why the port is taken; null where there is
-    /// none.</returns>
+    /// <returns>The address of one of systemd's sockets on the same port, which explains why the port is in use; null
+    /// if there is none.</returns>
     public IPEndPoint? FindOther(IPEndPoint address, SocketType type) =>
         _sockets.Find(socket => socket.Type == type && socket.Address.Port == address.Port).Address;
 
@@ -98,14 +100,14 @@ internal sealed partial class HandedSockets
         }
     }
 
-    /// <summary>Leaves the sockets as they were. Call it when every listener is closed.</summary>
+    /// <summary>Restores the sockets' original options. Call it when every listener is closed.</summary>
     public void Leave()
     {
         foreach (var (descriptor, _, type) in _sockets) Soften(descriptor, type);
     }
 
-    /// <summary>The framework closes a listener so that systemd's socket resets every connection that is made from then
-    /// on when it is closed: whoever reads an answer slowly would lose its end.</summary>
+    /// <summary>Turns off the linger option that .NET sets when it closes a listener. With it, every later connection
+    /// of systemd's socket would be reset on close, and a slow client would lose the end of its response.</summary>
     private static void Soften(int descriptor, SocketType type)
     {
         if (type != SocketType.Stream) return;
@@ -113,16 +115,16 @@ internal sealed partial class HandedSockets
         socket.LingerState = new LingerOption(enable: false, seconds: 0);
     }
 
-    /// <summary>For systemd, a port alone is [::], which takes IPv4 too; a configuration says 0.0.0.0 for the
-    /// same.</summary>
+    /// <summary>Whether two addresses match, treating both wildcards as equal. systemd binds a bare port to [::], which
+    /// also accepts IPv4, while a configuration writes 0.0.0.0.</summary>
     private static bool IsSame(IPEndPoint handed, IPEndPoint wanted) => handed.Port == wanted.Port
         && (handed.Address.Equals(wanted.Address) || (IsAny(handed.Address) && IsAny(wanted.Address)));
 
     private static bool IsAny(IPAddress address) =>
         address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    /// <remarks>A duplicate is inherited by other processes, by which the framework knows that it must not shut the
-    /// connection down when it closes it.</remarks>
+    /// <remarks>The duplicate is inheritable by other processes, which tells .NET not to shut the socket down when it
+    /// closes the duplicate.</remarks>
     private static Socket Duplicate(int descriptor)
     {
         var copy = LibC.Duplicate(descriptor);

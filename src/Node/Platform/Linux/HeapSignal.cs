@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>On SIGUSR1, collects all garbage and logs the size of the live heap. Resident memory cannot tell a leak
-/// from garbage, and .NET's diagnostic tools cannot attach to the native build.</summary>
+/// <summary>On SIGUSR1, collects all garbage and logs the size of the live heap. Resident memory does not distinguish a
+/// leak from garbage, and .NET's diagnostic tools cannot attach to the native build.</summary>
 internal static class HeapSignal
 {
     private const PosixSignal User1 = (PosixSignal)10;

@@ -5,7 +5,7 @@ namespace Weir.Node.Platform.Linux;
 
 /// <summary>The address families that this process's network namespace has, besides loopback.</summary>
 /// <remarks>Read from procfs, because the service's sandbox may forbid netlink sockets.</remarks>
-/// <param name="folder">Has the kernel's network tables.</param>
+/// <param name="folder">The folder with the kernel's network tables.</param>
 internal sealed class HostAddresses(string folder)
 {
     public static HostAddresses OfProcess { get; } = new("/proc/self/net");

@@ -5,8 +5,8 @@ using System.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Reads the small files in which the kernel tells of the host, into one buffer that is used again.</summary>
-/// <remarks>What a call returns is valid until the next one. Not for use from two threads at once.</remarks>
+/// <summary>Reads the small files of <c>/proc</c> and <c>/sys</c> into one reusable buffer.</summary>
+/// <remarks>A returned span is valid until the next call. Not thread-safe.</remarks>
 internal sealed partial class HostFiles
 {
     private const int PathBytesMax = 4096; // PATH_MAX
@@ -14,7 +14,7 @@ internal sealed partial class HostFiles
     private const int Interrupted = 4; // EINTR
     private const int OpenReadOnlyAndCloseOnExec = 0x80000;
 
-    // Names of devices, mounts and the like come again with each page.
+    // Interns the names of devices, mounts and the like, which recur in every scrape.
     private readonly NameTable _names = new();
     private byte[] _content = new byte[16 * 1024];
 
@@ -24,9 +24,9 @@ internal sealed partial class HostFiles
     /// </summary>
     public string? DeniedPath { get; set; }
 
-    /// <summary>Reads a file whole.</summary>
-    /// <returns>False when there is none, or it cannot be read now.</returns>
-    /// <exception cref="InvalidDataException">It does not end.</exception>
+    /// <summary>Reads a whole file.</summary>
+    /// <returns>False if the file does not exist, or cannot be read now.</returns>
+    /// <exception cref="InvalidDataException">The file exceeds the size limit.</exception>
     public bool TryRead(
         [InterpolatedStringHandlerArgument("")] ref PathText path, out ReadOnlySpan<byte> content)
     {
@@ -53,9 +53,9 @@ internal sealed partial class HostFiles
         }
     }
 
-    /// <summary>Reads a table of the kernel's: lines that all have an end.</summary>
-    /// <returns>False when there is none.</returns>
-    /// <exception cref="InvalidDataException">It ends in the middle of a line.</exception>
+    /// <summary>Reads a kernel table, in which every line ends with a line break.</summary>
+    /// <returns>False if the file does not exist, or cannot be read.</returns>
+    /// <exception cref="InvalidDataException">The file ends in the middle of a line.</exception>
     public bool TryReadLines([InterpolatedStringHandlerArgument("")] ref PathText path, out TextFields lines)
     {
         var isThere = TryRead(ref path, out var content);
@@ -69,8 +69,8 @@ internal sealed partial class HostFiles
         return isThere;
     }
 
-    /// <summary>Reads a file that holds one value, without the blanks around it.</summary>
-    /// <returns>False when there is none, it is empty, or it cannot be read now.</returns>
+    /// <summary>Reads a file that holds one value, and trims whitespace.</summary>
+    /// <returns>False if the file does not exist, is empty, or cannot be read now.</returns>
     public bool TryReadText(
         [InterpolatedStringHandlerArgument("")] ref PathText path, [NotNullWhen(true)] out string? text)
     {
@@ -79,17 +79,17 @@ internal sealed partial class HostFiles
     }
 
     /// <summary>Reads a file that holds one number.</summary>
-    /// <returns>False when there is none, it holds something else, or it cannot be read now.</returns>
+    /// <returns>False if the file does not exist, holds no number, or cannot be read now.</returns>
     public bool TryReadNumber([InterpolatedStringHandlerArgument("")] ref PathText path, out double number)
     {
         number = 0;
         return TryRead(ref path, out var content) && TextFields.TryParse(content.Trim(" \t\r\n\0"u8), out number);
     }
 
-    /// <summary>The text as a string; the same one each time for what comes again.</summary>
+    /// <summary>Converts bytes to a string. Recurring names return the same instance.</summary>
     public string ToText(ReadOnlySpan<byte> text) => _names.Get(text);
 
-    /// <summary>The names in a folder, in their order as bytes.</summary>
+    /// <summary>Lists the names in a folder, in ordinal order.</summary>
     /// <returns>Empty when there is no such folder, or it cannot be read.</returns>
     public static IReadOnlyList<string> List(string folder)
     {
@@ -106,7 +106,8 @@ internal sealed partial class HostFiles
         }
     }
 
-    /// <returns>Bytes read; -1 when the kernel has nothing to say, as for the speed of a cable that is out.</returns>
+    /// <returns>The number of bytes read; -1 if the read fails, as for the speed of an unplugged network
+    /// link.</returns>
     private int ReadAll(int file)
     {
         for (var length = 0; ;)

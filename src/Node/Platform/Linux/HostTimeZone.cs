@@ -16,7 +16,7 @@ internal static class HostTimeZone
         zone.BaseUtcOffset == TimeSpan.Zero && !zone.SupportsDaylightSavingTime;
 
     /// <param name="root">Where the host's root is mounted.</param>
-    /// <returns>Null if it names no known zone.</returns>
+    /// <returns>Null if the host's files name no known zone.</returns>
     public static TimeZoneInfo? Read(string root)
     {
         try

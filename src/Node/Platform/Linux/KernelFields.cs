@@ -2,14 +2,14 @@ using System.Buffers.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>The words of a text that the kernel wrote, one after the other.</summary>
+/// <summary>Reads the whitespace-separated words of a kernel file one by one.</summary>
 internal ref struct KernelFields(ReadOnlySpan<byte> text)
 {
     private ReadOnlySpan<byte> _rest = text;
 
-    /// <summary>Finds the number behind a key at the begin of a line: <c>VmSwap:   12 kB</c>.</summary>
-    /// <param name="key">With what ends it, <c>VmSwap:</c>.</param>
-    /// <param name="number">0 when there is none.</param>
+    /// <summary>Finds the number after a key at the start of a line, as in <c>VmSwap:   12 kB</c>.</summary>
+    /// <param name="key">The key with its separator, such as <c>VmSwap:</c>.</param>
+    /// <param name="number">The number; 0 if it is not found.</param>
     public static bool TryFind(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key, out long number)
     {
         number = 0;
@@ -23,8 +23,8 @@ internal ref struct KernelFields(ReadOnlySpan<byte> text)
         }
     }
 
-    /// <summary>Reads a whole number; one beyond 63 bits is the largest there is.</summary>
-    /// <returns>False for <c>max</c>, <c>unlimited</c> and anything else that is none.</returns>
+    /// <summary>Parses an integer. An unsigned value beyond 63 bits becomes <see cref="long.MaxValue"/>.</summary>
+    /// <returns>False for <c>max</c>, <c>unlimited</c> and anything else that is not a number.</returns>
     public static bool TryParse(ReadOnlySpan<byte> word, out long number)
     {
         if (Utf8Parser.TryParse(word, out number, out var used) && used == word.Length) return true;
@@ -34,7 +34,7 @@ internal ref struct KernelFields(ReadOnlySpan<byte> text)
         return true;
     }
 
-    /// <returns>Empty behind the last word.</returns>
+    /// <returns>The next word; empty after the last one.</returns>
     public ReadOnlySpan<byte> Next()
     {
         var start = _rest.IndexOfAnyExcept(" \t\n"u8);
@@ -46,7 +46,7 @@ internal ref struct KernelFields(ReadOnlySpan<byte> text)
         return word;
     }
 
-    /// <returns>0 when the next word is no number.</returns>
+    /// <returns>The next word as a number; 0 if it is not one.</returns>
     public long NextNumber() => TryParse(Next(), out var number) ? number : 0;
 
     public void Skip(int words)

@@ -3,35 +3,34 @@ using System.Runtime.InteropServices;
 namespace Weir.Node.Platform.Linux;
 
 /// <summary>An open folder of <c>/proc</c> or <c>/sys</c>, whose small files are read whole.</summary>
-/// <remarks>
-/// A file that is gone or may not be read is a false, not an exception: on a busy host both happen all the time. The
-/// folder of a process that has ended stays empty: another process with its number is never read in its place.
-/// </remarks>
+/// <remarks>A missing or unreadable file returns false instead of throwing, because both are common on a busy host. The
+/// folder of a process that has ended stays empty, so another process that reuses its PID is never read by
+/// mistake.</remarks>
 internal readonly unsafe partial struct KernelFolder : IDisposable
 {
-    /// <summary>Larger files are refused: <c>/proc/net/tcp</c> of 100,000 connections has 15 MB.</summary>
+    /// <summary>Larger files are rejected. With 100,000 connections, <c>/proc/net/tcp</c> has 15 MB.</summary>
     public const int FileBytesMax = 16 * 1024 * 1024;
 
     private const int PathBytesMax = 4096;
     private const int CurrentFolder = -100;
     private const int StateWordsMax = 64; // the struct has 120 bytes
     private const int ReadOnly = 0;
-    private const int NonBlocking = 0x800; // a FIFO in a folder that is none of the kernel's must not hang a reader
+    private const int NonBlocking = 0x800; // a FIFO in an ordinary folder must not block the reader
     private const int CloseOnExec = 0x80000;
 
-    // One more than the descriptor: the default of the type is then no open folder.
+    // The descriptor plus one, so that the struct's default value means no open folder.
     private readonly int _opened;
 
     private KernelFolder(int descriptor) => _opened = descriptor + 1;
 
     private int Descriptor => _opened - 1;
 
-    /// <returns>False when it is not there or may not be read.</returns>
+    /// <returns>False if the folder does not exist or may not be read.</returns>
     public static bool TryOpen(string path, out KernelFolder folder) =>
         TryOpen(CurrentFolder, System.Text.Encoding.UTF8.GetBytes(path), out folder);
 
-    /// <param name="name">A folder in this one; may have several parts.</param>
-    /// <param name="folder">The caller disposes it.</param>
+    /// <param name="name">The relative path of a folder below this one.</param>
+    /// <param name="folder">The opened folder, which the caller disposes.</param>
     public bool TryOpen(ReadOnlySpan<byte> name, out KernelFolder folder) => TryOpen(Descriptor, name, out folder);
 
     /// <summary>Opens the folder of a process or a thread.</summary>
@@ -42,10 +41,10 @@ internal readonly unsafe partial struct KernelFolder : IDisposable
         return TryOpen(name[..length], out folder);
     }
 
-    /// <param name="name">A file in this folder; may have several parts.</param>
-    /// <param name="buffer">Used again and again; replaced by a larger one where the file does not fit.</param>
-    /// <param name="content">The file, within the buffer.</param>
-    /// <returns>False when it is gone, may not be read, or has more than <see cref="FileBytesMax"/>.</returns>
+    /// <param name="name">The relative path of a file below this folder.</param>
+    /// <param name="buffer">A reusable buffer. It is replaced by a larger one if the file does not fit.</param>
+    /// <param name="content">The file's content, as a span of the buffer.</param>
+    /// <returns>False if the file is gone, may not be read, or exceeds <see cref="FileBytesMax"/>.</returns>
     public bool TryRead(ReadOnlySpan<byte> name, ref byte[] buffer, out ReadOnlySpan<byte> content)
     {
         content = default;
@@ -59,14 +58,14 @@ internal readonly unsafe partial struct KernelFolder : IDisposable
             fixed (byte* free = &buffer[length]) count = Read(file, free, (nuint)(buffer.Length - length));
             length += (int)Math.Max(count, 0);
         }
-        while (count > 0 && length <= FileBytesMax); // the kernel gives a long file in pieces: only 0 is its end
+        while (count > 0 && length <= FileBytesMax); // the kernel returns a long file in pieces, and only 0 ends it
 
         _ = Close(file);
         content = buffer.AsSpan(0, length);
         return count == 0;
     }
 
-    /// <returns>Where a symbolic link points to, within the buffer; empty when it cannot be read.</returns>
+    /// <returns>The target of a symbolic link, as a span of the buffer; empty if it cannot be read.</returns>
     public ReadOnlySpan<byte> ReadLink(ReadOnlySpan<byte> name, Span<byte> buffer)
     {
         Span<byte> path = stackalloc byte[name.Length + 1];
@@ -80,11 +79,13 @@ internal readonly unsafe partial struct KernelFolder : IDisposable
         }
     }
 
-    /// <summary>Goes through the names in this folder, without those that begin with a dot. Only once.</summary>
-    /// <param name="buffer">At least 1 KiB; in use until the last name.</param>
+    /// <summary>Enumerates the names in this folder, except those that begin with a dot. An open folder can be
+    /// enumerated only once.</summary>
+    /// <param name="buffer">At least 1 KiB. It is in use until the enumeration ends.</param>
     public NameReader ReadNames(Span<byte> buffer) => new(Descriptor, buffer);
 
-    /// <summary>How many names there are, without those that begin with a dot. Only once.</summary>
+    /// <summary>Counts the names in this folder, except those that begin with a dot. An open folder can be enumerated
+    /// only once.</summary>
     public int CountNames(Span<byte> buffer)
     {
         var count = 0;
@@ -143,7 +144,7 @@ internal readonly unsafe partial struct KernelFolder : IDisposable
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int Close(int descriptor);
 
-    /// <summary>The names of a folder, as the kernel hands them out: many a call.</summary>
+    /// <summary>Enumerates the names of a folder with <c>getdents64</c>, which returns many names per call.</summary>
     public ref struct NameReader
     {
         // struct linux_dirent64: u64 inode, i64 offset, u16 length of the record, u8 type, name, 0

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>The calls of the C library that the framework does not offer: identity of files, inotify, where data
-/// begins.</summary>
+/// <summary>The C library calls for features that .NET does not offer, such as file identity, inotify and sparse
+/// files.</summary>
 internal static unsafe partial class LibC
 {
     public const int OpenReadOnly = 0;
@@ -54,7 +54,7 @@ internal static unsafe partial class LibC
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Statx(int directory, string path, int flags, uint mask, StatxBuffer* buffer);
 
-    /// <param name="resolved">Has room for 4096 bytes.</param>
+    /// <param name="resolved">A buffer of at least 4096 bytes for the result.</param>
     [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
     public static partial byte* RealPath(string path, byte* resolved);
 
@@ -64,8 +64,8 @@ internal static unsafe partial class LibC
     [LibraryImport("libc", EntryPoint = "lseek", SetLastError = true)]
     public static partial long Seek(int descriptor, long offset, int whence);
 
-    /// <summary>The struct differs between machines, its first field, the file system's magic number, does
-    /// not.</summary>
+    /// <summary>Calls <c>fstatfs</c>. The struct differs between architectures, but its first field is always the file
+    /// system's magic number.</summary>
     [LibraryImport("libc", EntryPoint = "fstatfs", SetLastError = true)]
     public static partial int FileSystemOf(int descriptor, long* buffer);
 
@@ -125,8 +125,8 @@ internal struct PollEntry
     public short Got;
 }
 
-/// <summary>The kernel's <c>struct statx</c>: the same on every machine, which is why it is used and not <c>struct
-/// stat</c>.</summary>
+/// <summary>The kernel's <c>struct statx</c>. It is used instead of <c>struct stat</c>, because its layout is the same
+/// on every architecture.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 256)]
 internal struct StatxBuffer
 {

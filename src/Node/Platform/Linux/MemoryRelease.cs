@@ -2,35 +2,35 @@ using System.Buffers;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Gives memory back when the start or a burst is over. A node at rest allocates nothing, so the collector
-/// would never run, and the pools would keep all their buffers.</summary>
+/// <summary>Returns memory to the system after the start or a burst. An idle node allocates nothing, so the garbage
+/// collector would never run, and the pools would keep all their buffers.</summary>
 internal class MemoryRelease(TimeProvider time)
 {
-    /// <summary>By then sources have found what there is to read.</summary>
+    /// <summary>How long the start is assumed to take. By then, the sources have found what there is to read.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(15);
 
-    /// <summary>The shared pool takes a buffer from its thread when two collections this far apart have seen
-    /// it.</summary>
+    /// <summary>The shared pool releases a thread's cached buffer only after two collections this far apart.</summary>
     private static readonly TimeSpan PoolAge = TimeSpan.FromSeconds(31);
 
-    // A minute: what is scraped once a minute is steady work, and keeps its buffers.
+    // The node must be calm for a minute, so that a scrape once a minute counts as steady work, and keeps its buffers.
     private const int CalmPeriods = 4;
 
-    // Calm is less than this part of the busiest period.
+    // A period is calm if it used less than a quarter of the CPU time of the busiest period.
     private const int BurstFactor = 4;
 
     private const int BufferBytesMin = 4 * 1024;
-    private const int BufferBytesMax = 2 * 1024 * 1024; // larger ones are rare, and the pool lets them go in time
+    private const int BufferBytesMax = 2 * 1024 * 1024; // larger ones are rare, and the pool releases them eventually
 
-    /// <summary>Processor time in a period. Less work leaves too little behind to pay for a collection.</summary>
+    /// <summary>The CPU time in one period that counts as a burst. Less work leaves too little garbage to justify a
+    /// collection.</summary>
     private static readonly TimeSpan BurstMin = TimeSpan.FromMilliseconds(100);
 
     protected virtual TimeSpan ProcessorTime => Environment.CpuUsage.TotalTime;
 
-    /// <param name="firstDelivery">By then, the sources, stages and lanes have run the code that only starts them.
-    /// </param>
+    /// <param name="firstDelivery">Completes at the first delivery. By then, the sources, stages and lanes have run
+    /// their startup code.</param>
     public async Task RunAsync(Task firstDelivery, CancellationToken cancel)
     {
         ReleasePages();
@@ -54,32 +54,35 @@ internal class MemoryRelease(TimeProvider time)
         }
     }
 
-    /// <summary>Each phase of the start runs other code and leaves garbage, which would add up to the peak.</summary>
+    /// <summary>Frees memory after one phase of the start. Each phase runs different code and leaves garbage, which
+    /// would otherwise add up to the peak.</summary>
     public static void EndPhase()
     {
         ProgramPages.Release();
         GC.Collect(0, GCCollectionMode.Forced, blocking: true, compacting: true);
     }
 
-    /// <summary>Takes the buffers that no thread keeps for itself.</summary>
+    /// <summary>Drains the shared array pool, except for the buffers that threads have cached.</summary>
     public static void EmptyPool()
     {
         for (var bytes = BufferBytesMin; bytes <= BufferBytesMax; bytes *= 2)
         {
-            // The pool lets go of one buffer a collection. It is empty when it makes a new one.
+            // By itself, the pool releases only one buffer per collection. It is empty once renting allocates a new
+            // one.
             var allocated = GC.GetAllocatedBytesForCurrentThread();
             while (GC.GetAllocatedBytesForCurrentThread() - allocated < bytes) _ = ArrayPool<byte>.Shared.Rent(bytes);
         }
     }
 
-    /// <summary>Returns the memory of old objects, which ordinary collections leave alone.</summary>
+    /// <summary>Compacts the whole heap, which returns the memory of old objects that ordinary collections
+    /// keep.</summary>
     public static void CompactHeap() =>
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 
     protected virtual void AgeBuffers()
     {
         GC.Collect();
-        GC.WaitForPendingFinalizers(); // the pool looks at its buffers in one
+        GC.WaitForPendingFinalizers(); // the pool trims its buffers in a finalizer
     }
 
     protected virtual void Release()
@@ -91,10 +94,11 @@ internal class MemoryRelease(TimeProvider time)
 
     protected virtual void ReleasePages() => ProgramPages.Release();
 
-    /// <summary>Completes when work has begun again: no timer runs until then.</summary>
+    /// <summary>Completes at the next garbage collection, which shows that work has resumed. No timer runs until
+    /// then.</summary>
     protected virtual Task WaitForCollectionAsync() => new Garbage().Collected.Task;
 
-    /// <returns>False: there was no burst.</returns>
+    /// <returns>True when a burst has ended; false if there was no burst.</returns>
     private async Task<bool> WaitForCalmAsync(TimeSpan used, CancellationToken cancel)
     {
         var busiest = TimeSpan.Zero;

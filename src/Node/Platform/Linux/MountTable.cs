@@ -27,7 +27,7 @@ internal static class MountTable
     {
         StatxBuffer status;
         if (LibC.Statx(LibC.AtCurrentDirectory, path, 0, LibC.StatxBasicAndBirth, &status) != 0) return null;
-        // Before Linux 5.8, only the table tells.
+        // Before Linux 5.8, statx does not report mount roots, so the mount table has to be searched.
         if ((status.AttributesMask & ~status.Attributes & MountRootAttribute) != 0) return null;
         var point = FileOwnership.Find(path)?.RealPath;
         var mount = ReadLines().Select(line => line.Split(' '))
@@ -35,7 +35,7 @@ internal static class MountTable
         return mount is null ? null : Unescape(mount[3]);
     }
 
-    /// <summary>The kernel writes blanks and backslashes as octal numbers.</summary>
+    /// <summary>Decodes the octal escapes with which the kernel writes whitespace and backslashes.</summary>
     public static string Unescape(string text) => !text.Contains('\\', StringComparison.Ordinal) ? text
         : text.Replace(@"\040", " ", StringComparison.Ordinal).Replace(@"\011", "\t", StringComparison.Ordinal)
             .Replace(@"\012", "\n", StringComparison.Ordinal).Replace(@"\134", @"\", StringComparison.Ordinal);

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Strings for short names that come again and again as bytes: each is made once.</summary>
+/// <summary>Interns short names that recur as bytes, so that each string is allocated only once.</summary>
 internal sealed class NameTable
 {
-    /// <summary>Threads may be named by number without end; then the table begins anew.</summary>
+    /// <summary>The table is cleared at this size, because names such as numbered threads can be unbounded.</summary>
     public const int CountMax = 16 * 1024;
 
     private const int CharactersMax = 256;
@@ -15,7 +15,7 @@ internal sealed class NameTable
 
     public NameTable() => _lookup = _names.GetAlternateLookup<ReadOnlySpan<char>>();
 
-    /// <param name="name">UTF-8; bytes that are none become U+FFFD.</param>
+    /// <param name="name">UTF-8 text. Invalid bytes become U+FFFD.</param>
     public string Get(ReadOnlySpan<byte> name)
     {
         if (name.Length > CharactersMax) return Encoding.UTF8.GetString(name);

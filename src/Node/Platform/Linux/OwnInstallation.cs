@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Finds out how this process runs.</summary>
+/// <summary>Detects how this process is installed: as a systemd service, in a pod, in a container, or started by
+/// hand.</summary>
 internal static class OwnInstallation
 {
     private const string Suffix = ".service";
@@ -29,9 +30,9 @@ internal static class OwnInstallation
         return isContainer ? new(InstallationKind.Container) { IsPodman = isPodman } : new(InstallationKind.Manual);
     }
 
-    /// <param name="process">Its folder below <c>/proc</c>.</param>
-    /// <returns>The name of the system's service that has the process, without <c>.service</c>; null if none has.
-    /// </returns>
+    /// <param name="process">The process's folder below <c>/proc</c>.</param>
+    /// <returns>The name of the system service that contains the process, without <c>.service</c>; null if there is
+    /// none.</returns>
     public static string? FindUnit(string process)
     {
         if (!new HostFiles().TryReadText($"{process}/cgroup", out var text)) return null;
@@ -59,7 +60,8 @@ internal static class OwnInstallation
             return readsFile ? taken with { EnvironmentFile = Installation.PackagedEnvironmentFile } : taken;
         }
 
-        // A job of cron or a session of sshd is in that program's unit, which no remedy may restart.
+        // A cron job or an SSH session runs in the unit of cron or sshd, which a remedy must not tell the user to
+        // restart.
         var isMain = variable("SYSTEMD_EXEC_PID") == Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         return isMain ? new Installation(InstallationKind.OtherUnit) { Unit = unit } : null;
     }

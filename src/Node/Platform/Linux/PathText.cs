@@ -4,7 +4,8 @@ using System.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>A path that is put together as UTF-8 in the buffer of <see cref="HostFiles"/>, without a string.</summary>
+/// <summary>An interpolated string handler that builds a path as UTF-8 in the buffer of <see cref="HostFiles"/>,
+/// without allocating a string.</summary>
 [InterpolatedStringHandler]
 internal ref struct PathText
 {
@@ -13,14 +14,14 @@ internal ref struct PathText
 
     /// <param name="literalLength">Given by the compiler.</param>
     /// <param name="formattedCount">Given by the compiler.</param>
-    /// <param name="files">Lends its buffer.</param>
+    /// <param name="files">The owner of the buffer.</param>
     public PathText(int literalLength, int formattedCount, HostFiles files)
     {
         _ = (literalLength, formattedCount);
         _buffer = files.PathBuffer;
     }
 
-    /// <summary>The path with the zero byte that the kernel wants at its end.</summary>
+    /// <summary>The path with the terminating zero byte that system calls need.</summary>
     /// <returns>Empty when the path is too long for any file.</returns>
     public readonly ReadOnlySpan<byte> Terminated
     {

@@ -16,7 +16,8 @@ internal sealed class PrivateTmp(IEnumerable<string> mountInfo)
             .OrderBy(mount => mount.Point.Length),
     ];
 
-    /// <summary>Read once: the sandbox of a process does not change.</summary>
+    /// <summary>The instance for this process. It is read once, because the sandbox of a process does not
+    /// change.</summary>
     public static PrivateTmp OfProcess { get; } = new(MountTable.ReadLines());
 
     public static string Remedy => InstallationSteps.Grant(OwnInstallation.Current, Privilege.HostTmp);

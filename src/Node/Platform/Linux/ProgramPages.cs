@@ -2,19 +2,20 @@ using System.Globalization;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Gives back memory that holds code and constants of the program and its libraries: most of it serves
-/// the start.</summary>
-/// <remarks>What is used again comes from the page cache, a few microseconds later.</remarks>
+/// <summary>Releases the resident pages that hold the code and constants of the binary and its libraries, most of which
+/// are only needed at the start.</summary>
+/// <remarks>A page that is used again is reloaded from the page cache, which takes a few microseconds.</remarks>
 internal static class ProgramPages
 {
     private const int DontNeed = 4;
 
-    /// <summary>Only libraries that are never unloaded: other memory could take their addresses, and be erased.
-    /// </summary>
+    /// <summary>The libraries whose pages are released. They must never be unloaded, or other memory could take their
+    /// addresses and be erased.</summary>
     private static readonly string[] Libraries =
         ["libc.so", "libm.so", "libcrypto.so", "libssl.so", "libe_sqlite3.so", "libsystemd.so"];
 
-    /// <summary>Parts of the program and its libraries in memory that are as they are on disk, and stay so.</summary>
+    /// <summary>Finds the read-only mappings of the binary and its libraries that are unchanged from the files on
+    /// disk.</summary>
     /// <param name="maps">Lines of <c>/proc/PID/smaps</c>.</param>
     internal static List<(nuint Start, nuint Length)> Find(IEnumerable<string> maps, string program)
     {
@@ -47,7 +48,7 @@ internal static class ProgramPages
     public static void Release()
     {
         foreach (var (start, length) in Find(File.ReadLines("/proc/self/smaps"), Environment.ProcessPath ?? ""))
-            _ = LibC.Advise(start, length, DontNeed); // nothing depends on it
+            _ = LibC.Advise(start, length, DontNeed); // a failure is harmless
     }
 
     private static bool IsPermanent(string file, string program) => file == program

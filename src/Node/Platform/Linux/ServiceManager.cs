@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Tells systemd how the service is. Without systemd it does nothing.</summary>
+/// <summary>Reports the service's state to systemd with <c>sd_notify</c>. Without systemd, it does nothing.</summary>
 /// <remarks>https://www.freedesktop.org/software/systemd/man/latest/sd_notify.html</remarks>
 internal sealed class ServiceManager(Func<string, string?> variable, TimeProvider time)
 {
@@ -20,8 +20,8 @@ internal sealed class ServiceManager(Func<string, string?> variable, TimeProvide
 
     public void Stopping() => Send("STOPPING=1");
 
-    /// <summary>Shows that the process still gets its work done, twice as often as the unit's <c>WatchdogSec</c> asks
-    /// for. Returns at once where it asks for nothing.</summary>
+    /// <summary>Pings systemd's watchdog twice as often as the unit's <c>WatchdogSec</c> requires. Returns at once if
+    /// the unit has no watchdog.</summary>
     public async Task KeepAliveAsync(CancellationToken stop)
     {
         if (_path is null || !long.TryParse(variable("WATCHDOG_USEC"), CultureInfo.InvariantCulture, out var limit)
@@ -42,7 +42,7 @@ internal sealed class ServiceManager(Func<string, string?> variable, TimeProvide
         }
         catch (SocketException)
         {
-            // systemd is restarting: it asks for nothing then
+            // systemd is restarting, and expects no notification meanwhile.
         }
     }
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>SIGTERM and SIGINT as a cancellation, while it lives.</summary>
+/// <summary>Turns SIGTERM and SIGINT into a cancellation, until it is disposed.</summary>
 internal sealed class StopSignals : IDisposable
 {
     private readonly CancellationTokenSource _stop;
@@ -18,7 +18,7 @@ internal sealed class StopSignals : IDisposable
 
     public CancellationToken Token => _stop.Token;
 
-    /// <summary>As if a signal had come.</summary>
+    /// <summary>Cancels the token as if a signal had arrived.</summary>
     public void Stop() => _stop.Cancel();
 
     public void Dispose()

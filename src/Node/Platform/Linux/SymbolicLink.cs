@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Follows symbolic links as the kernel does: <c>..</c> leaves the folder that a link lies in, whatever the
-/// way to it was.</summary>
+/// <summary>Resolves symbolic links as the kernel does: <c>..</c> is relative to the real folder of the link, whatever
+/// path led to it.</summary>
 internal static class SymbolicLink
 {
     /// <summary>Linux's own limits.</summary>
@@ -11,8 +11,8 @@ internal static class SymbolicLink
 
     private const int PathBytesMax = 4096;
 
-    /// <summary>The name that a link leads to in the end. No file need have it now.</summary>
-    /// <returns>Null: the path is no link, or leads into no folder.</returns>
+    /// <summary>Returns the final target of a chain of links. The target need not exist.</summary>
+    /// <returns>Null if the path is not a link, or leads into a folder that does not exist.</returns>
     public static unsafe string? FindTarget(string path)
     {
         var folder = stackalloc byte[PathBytesMax];

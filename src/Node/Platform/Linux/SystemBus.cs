@@ -4,8 +4,8 @@ using Tmds.DBus.Protocol;
 namespace Weir.Node.Platform.Linux;
 
 /// <summary>A connection to the system's message bus (D-Bus), for the calls and signals of one service.</summary>
-/// <param name="socket">Of the bus, <c>/run/dbus/system_bus_socket</c>.</param>
-/// <param name="service">That is called, <c>org.freedesktop.systemd1</c>.</param>
+/// <param name="socket">The bus's socket, such as <c>/run/dbus/system_bus_socket</c>.</param>
+/// <param name="service">The service to call, such as <c>org.freedesktop.systemd1</c>.</param>
 internal sealed class SystemBus(string socket, string service) : IDisposable
 {
     /// <summary>The name and the interface of the bus itself.</summary>
@@ -18,7 +18,7 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
 
     private readonly DBusConnection _connection = new(new Caller($"unix:path={Uri.EscapeDataString(socket)}"));
 
-    /// <exception cref="IOException">Nobody listens there, or the bus does not take this user.</exception>
+    /// <exception cref="IOException">The bus is not listening, or rejects this user.</exception>
     public async Task ConnectAsync(CancellationToken cancel)
     {
         try
@@ -39,15 +39,15 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
     }
 
     /// <summary>Reads a property of an object.</summary>
-    /// <param name="owner">The interface that has it.</param>
-    /// <returns>Without a type where the service has none.</returns>
+    /// <param name="owner">The interface that has the property.</param>
+    /// <returns>A value without a type if the service returns an error, as for an unknown property.</returns>
     public Task<VariantValue> GetAsync(string path, string owner, string name, CancellationToken cancel) => CallAsync(
         path, "org.freedesktop.DBus.Properties", "Get", [owner, name],
         (answer, _) => answer.GetBodyReader().ReadVariantValue(), cancel);
 
-    /// <summary>Calls a method whose arguments are texts. Many calls can be under way at once.</summary>
-    /// <returns>The default where the service answers an error.</returns>
-    /// <exception cref="IOException">The bus went away, or the answer cannot be read.</exception>
+    /// <summary>Calls a method whose arguments are strings. Many calls can be in progress at once.</summary>
+    /// <returns>The default value if the service responds with an error.</returns>
+    /// <exception cref="IOException">The connection to the bus was lost, or the response cannot be read.</exception>
     public Task<T?> CallAsync<T>(
         string path, string owner, string method, string[] arguments, MessageValueReader<T> read,
         CancellationToken cancel) => CallAsync(() => Compose(service, path, owner, method, arguments), read, cancel);
@@ -85,7 +85,8 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
 
     public void Dispose() => _connection.Dispose();
 
-    /// <summary>dbus-daemon answers with the general error AccessDenied. Only the text has the cause.</summary>
+    /// <summary>Whether AppArmor denied a call. dbus-daemon responds with the general error AccessDenied, and only its
+    /// text names the cause.</summary>
     private static bool IsDeniedByAppArmor(DBusErrorReplyException reply) =>
         reply.ErrorMessage.Contains("AppArmor", StringComparison.Ordinal);
 
@@ -115,7 +116,8 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
         return writer.CreateMessage();
     }
 
-    /// <summary>Names the user as the host's bus sees it: in a rootless container that is another number.</summary>
+    /// <summary>Authenticates with the user id as the host's bus sees it, which differs inside a rootless
+    /// container.</summary>
     private sealed class Caller(string address) : DBusConnectionOptions(address)
     {
         private const string UserMap = "/proc/self/uid_map";

@@ -6,14 +6,14 @@ namespace Weir.Node.Platform.Linux;
 internal static class Systemctl
 {
     /// <summary>Starts, stops or restarts a unit.</summary>
-    /// <returns>What went wrong; "" for nothing.</returns>
+    /// <returns>The error message; "" on success.</returns>
     public static async Task<string> ControlAsync(string verb, string unit)
     {
         var (isDone, text) = await RunAsync(verb, unit);
         return isDone ? "" : $"{text}\nsee `journalctl -u {unit}` for details";
     }
 
-    /// <returns>Its output, or its errors where it failed.</returns>
+    /// <returns>Whether the command succeeded, with its standard output, or its standard error if it failed.</returns>
     public static Task<(bool IsDone, string Text)> RunAsync(params string[] arguments) =>
         ExecuteAsync("systemctl", arguments);
 
@@ -21,8 +21,8 @@ internal static class Systemctl
     public static Task<(bool IsDone, string Text)> StartTransientAsync(params string[] arguments) =>
         ExecuteAsync("systemd-run", arguments);
 
-    /// <summary>A child gets the environment that this process started with. Takeover adopts the environment of a
-    /// service, whose <c>LD_PRELOAD</c> must not reach a program that runs as root.</summary>
+    /// <summary>Prepares a child process with the environment that this process started with. A takeover adopts the
+    /// environment of a service, whose <c>LD_PRELOAD</c> must not reach a program that runs as root.</summary>
     internal static ProcessStartInfo CreateStart(string program, string[] arguments)
     {
         // For a bare name .NET looks in the working directory first, and takeover adopts that too.

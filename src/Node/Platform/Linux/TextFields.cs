@@ -3,14 +3,14 @@ using System.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Walks over text of the kernel's: lines, and in them the fields between blanks.</summary>
-/// <param name="text">Valid as long as this is used.</param>
+/// <summary>Parses the text of a kernel file into lines and whitespace-separated fields.</summary>
+/// <param name="text">The text, which must stay valid while this struct is used.</param>
 internal ref struct TextFields(ReadOnlySpan<byte> text)
 {
-    /// <summary>What is not taken yet.</summary>
+    /// <summary>The text that has not been consumed yet.</summary>
     public ReadOnlySpan<byte> Rest { get; private set; } = text;
 
-    /// <summary>Takes the next line, without its end.</summary>
+    /// <summary>Consumes the next line, and returns it without its line break.</summary>
     /// <returns>False at the end of the text.</returns>
     public bool TryTakeLine(out TextFields line)
     {
@@ -20,7 +20,7 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
         return true;
     }
 
-    /// <summary>Takes the next field.</summary>
+    /// <summary>Consumes the next field.</summary>
     /// <returns>Empty when there is none.</returns>
     public ReadOnlySpan<byte> Take()
     {
@@ -31,7 +31,7 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
         return field;
     }
 
-    /// <summary>Takes what stands before the separator, and the separator.</summary>
+    /// <summary>Consumes the text up to and including the separator, and returns the part before it.</summary>
     /// <returns>All of the rest when there is no separator.</returns>
     public ReadOnlySpan<byte> TakeUntil(byte separator)
     {
@@ -41,8 +41,8 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
         return taken;
     }
 
-    /// <summary>Takes the next field, if it is a number.</summary>
-    /// <returns>False, and nothing is taken, when there is none.</returns>
+    /// <summary>Consumes the next field if it is a number.</summary>
+    /// <returns>False if it is not a number; nothing is consumed then.</returns>
     public bool TryTakeNumber(out double number)
     {
         var before = Rest;
@@ -51,8 +51,8 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
         return false;
     }
 
-    /// <summary>Takes the next field, which must be a number.</summary>
-    /// <exception cref="InvalidDataException">It is none, or missing.</exception>
+    /// <summary>Consumes the next field, which must be a number.</summary>
+    /// <exception cref="InvalidDataException">The field is missing, or is not a number.</exception>
     public double TakeNumber()
     {
         var field = Take();
@@ -60,14 +60,14 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
             field.IsEmpty ? "a number is missing" : $"\"{Encoding.UTF8.GetString(field)}\" is not a number");
     }
 
-    /// <summary>Passes over fields.</summary>
+    /// <summary>Skips the given number of fields.</summary>
     public void Skip(int fields)
     {
         for (var i = 0; i < fields; i++) Take();
     }
 
-    /// <summary>Takes the next field, which must be a hexadecimal number without <c>0x</c>.</summary>
-    /// <exception cref="InvalidDataException">It is none, or missing.</exception>
+    /// <summary>Consumes the next field, which must be a hexadecimal number without <c>0x</c>.</summary>
+    /// <exception cref="InvalidDataException">The field is missing, or is not a hexadecimal number.</exception>
     public double TakeHexadecimal()
     {
         var field = Take();
@@ -75,8 +75,8 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
         throw new InvalidDataException($"\"{Encoding.UTF8.GetString(field)}\" is not a hexadecimal number");
     }
 
-    /// <param name="text">A whole number, without blanks: decimal, or hexadecimal after <c>0x</c>.</param>
-    /// <param name="number">0 when it is none.</param>
+    /// <param name="text">Just the number, without whitespace: decimal, or hexadecimal after <c>0x</c>.</param>
+    /// <param name="number">The parsed number. It is meaningful only if the result is true.</param>
     public static bool TryParse(ReadOnlySpan<byte> text, out double number)
     {
         if (text.StartsWith("0x"u8))
@@ -86,7 +86,7 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
             return isNumber && digits == text.Length - 2;
         }
 
-        // Nearly all are whole and short; these need no rounding.
+        // Fast path: nearly all values are short integers, which need no rounding.
         if (Utf8Parser.TryParse(text, out long whole, out var used) && used == text.Length)
         {
             number = whole;
@@ -96,6 +96,6 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
         return Utf8Parser.TryParse(text, out number, out used) && used == text.Length;
     }
 
-    /// <exception cref="InvalidDataException">The text is no number.</exception>
+    /// <exception cref="InvalidDataException">The text is not a number.</exception>
     public static double Parse(ReadOnlySpan<byte> text) => new TextFields(text).TakeNumber();
 }

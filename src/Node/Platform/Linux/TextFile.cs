@@ -2,16 +2,17 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Reads a configuration whole, in whatever encoding it was saved.</summary>
+/// <summary>Reads a whole configuration file, and detects its encoding.</summary>
 internal static class TextFile
 {
-    /// <summary>The longest text that is parsed, in UTF-16. A larger file is not even read.</summary>
+    /// <summary>The size in bytes of the longest parsable text if it is saved as UTF-16. A larger file is
+    /// rejected.</summary>
     public const int BytesMax = 2 * SourceFile.LengthMax;
 
     private const int BufferBytes = 64 * 1024;
 
-    /// <exception cref="IOException">It cannot be read, or is too large.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
+    /// <exception cref="IOException">The file cannot be read, or is too large.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not read the file.</exception>
     public static SourceFile Read(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);

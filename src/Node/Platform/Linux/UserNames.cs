@@ -12,7 +12,7 @@ internal sealed class UserNames(string path = "/etc/passwd")
     /// <returns>Null for a user without a name.</returns>
     public string? Find(long user) => _names.GetValueOrDefault(user);
 
-    /// <summary>Looks whether the file has changed: once before many names are asked for.</summary>
+    /// <summary>Reads the file again if it has changed. Call it once before a series of lookups.</summary>
     public void Refresh()
     {
         var changed = File.GetLastWriteTimeUtc(path); // the year 1601 when there is no file
@@ -31,11 +31,11 @@ internal sealed class UserNames(string path = "/etc/passwd")
         }
         catch (IOException)
         {
-            // No such file, as in a container of one program: users are numbers then.
+            // The file is missing, as in a minimal container, so users are shown by their numbers.
         }
         catch (UnauthorizedAccessException)
         {
-            // The same: the numbers tell them apart.
+            // The file is unreadable, so users are shown by their numbers.
         }
     }
 }

@@ -2,9 +2,10 @@ using System.Threading.Tasks.Sources;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Wakes one loop: at a pulse from any thread, or when the time is up. Waiting again and again allocates
+/// <summary>Wakes one loop, either at a pulse from any thread or after a timeout. Repeated waits allocate
 /// nothing.</summary>
-/// <remarks>A pulse between two waits is kept, several are one. Only one wait at a time.</remarks>
+/// <remarks>A pulse between two waits is remembered, and several pulses count as one. Only one wait may be in
+/// progress.</remarks>
 internal sealed class WakeSignal : IValueTaskSource, IDisposable
 {
     private readonly Lock _lock = new();
@@ -51,7 +52,7 @@ internal sealed class WakeSignal : IValueTaskSource, IDisposable
             _waiting = true;
         }
 
-        // A timer of an earlier wait may still fire into a later one: a wake too many does no harm.
+        // The timer of an earlier wait may still fire during a later one, but a spurious wake-up is harmless.
         _timer.Change(limit, Timeout.InfiniteTimeSpan);
         return new ValueTask(this, token);
     }

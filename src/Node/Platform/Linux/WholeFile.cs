@@ -2,7 +2,8 @@ using System.Text;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Writes files so that a crash leaves the old one or the new one, never half of one.</summary>
+/// <summary>Replaces files atomically, so that a crash leaves either the old or the new content, never a partial
+/// file.</summary>
 /// <remarks>When a call returns, the new file survives a power cut. That takes two syncs, of the file and of its
 /// folder, so it is not for writes per batch.</remarks>
 internal static class WholeFile
@@ -16,16 +17,16 @@ internal static class WholeFile
 
     /// <param name="path">The file, which may exist.</param>
     /// <param name="text">Its new content.</param>
-    /// <param name="mode">Who may read it.</param>
-    /// <exception cref="IOException">It cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not write it.</exception>
+    /// <param name="mode">The file's permissions.</param>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not write the file.</exception>
     public static void Replace(string path, string text, UnixFileMode mode) =>
         ReplaceBytes(path, Encoding.UTF8.GetBytes(text), mode);
 
     /// <inheritdoc cref="Replace" path="/exception"/>
     public static void ReplaceBytes(string path, ReadOnlySpan<byte> content, UnixFileMode mode)
     {
-        if (new FileInfo(path).LinkTarget is not null) // a link stays a link
+        if (new FileInfo(path).LinkTarget is not null) // replace the link's target, so that the link remains
             path = File.ResolveLinkTarget(path, returnFinalTarget: true)!.FullName;
         var temporary = $"{path}.weir-new";
         try
@@ -45,7 +46,7 @@ internal static class WholeFile
         }
         finally
         {
-            File.Delete(temporary); // there is none after the move
+            File.Delete(temporary); // it no longer exists after a successful move
         }
     }
 

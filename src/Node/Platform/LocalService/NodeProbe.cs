@@ -3,13 +3,13 @@ using Weir.Node.Platform.Http.Clients;
 
 namespace Weir.Node.Platform.LocalService;
 
-/// <summary>Tells a Weir node from another server at the same address. It sends no credentials.</summary>
+/// <summary>Checks whether the server at an address is a Weir node. It sends no credentials.</summary>
 internal static class NodeProbe
 {
     /// <summary>Every release has this route.</summary>
     private const string NodesPath = "/api/v1/nodes";
 
-    /// <summary>Far more than the list of the largest fleet.</summary>
+    /// <summary>The response size limit, which is far more than the node list of the largest fleet.</summary>
     private const int BytesMax = 64 << 20;
 
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(5);

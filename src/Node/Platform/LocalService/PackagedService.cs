@@ -2,14 +2,15 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Platform.LocalService;
 
-/// <summary>What <c>weir.service</c> is for on a host that also has Promtail or Alloy.</summary>
+/// <summary>Determines the role of <c>weir.service</c> on a host that also has Promtail or Alloy.</summary>
 internal static class PackagedService
 {
-    /// <summary>It decides at each start of <c>weir.service</c>, so the rule is only there.</summary>
+    /// <summary>The script that decides at each start of <c>weir.service</c> whether the service is idle. It is called
+    /// here too, so that the rule exists only once.</summary>
     private const string Script = "/usr/share/weir/restart-takeover";
 
-    /// <summary>Whether the administrator uses it as a Weir of its own. Its environment file then belongs to it, and
-    /// its start does not restart the units that were taken over.</summary>
+    /// <summary>Whether the administrator runs <c>weir.service</c> as a separate Weir. Its environment file then
+    /// belongs to that service, and its start does not restart the units that were taken over.</summary>
     public static async Task<bool> IsInUseAsync()
     {
         if (!File.Exists(Script)) return true;

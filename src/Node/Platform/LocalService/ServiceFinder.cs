@@ -23,7 +23,8 @@ internal static class ServiceFinder
 
     public static bool HasSystemd => Directory.Exists("/run/systemd/system");
 
-    /// <summary>Without a takeover, only the packaged unit runs Weir. This does not ask systemd.</summary>
+    /// <summary>Whether Weir has taken over any unit. Otherwise only the packaged unit runs Weir. This does not query
+    /// systemd.</summary>
     public static bool HasTakeover() =>
         HasSystemd && Directory.Exists(Installation.UnitFolder) && ListTakenOver().Any();
 

@@ -12,7 +12,7 @@ internal sealed class ServiceHandler : DelegatingHandler
     private readonly IPEndPoint _endpoint;
     private volatile string? _token;
 
-    /// <param name="unit">It runs.</param>
+    /// <param name="unit">The unit, which must be running.</param>
     /// <param name="usesToken">False if the caller has credentials of its own.</param>
     public ServiceHandler(ServiceUnit unit, Uri address, bool usesToken)
     {
@@ -24,7 +24,8 @@ internal sealed class ServiceHandler : DelegatingHandler
         sockets.UseProxy = false;
         sockets.AllowAutoRedirect = false;
         sockets.ConnectCallback = (_, cancel) => ConnectAsync(cancel);
-        // A certificate rarely names 127.0.0.1. With a token, the kernel has confirmed whose listener this is.
+        // Any certificate is accepted, because few name 127.0.0.1, and having a token means that the kernel has
+        // confirmed who owns the listener.
         if (_token is not null)
             sockets.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => _token is not null;
         InnerHandler = sockets;
@@ -66,7 +67,8 @@ internal sealed class ServiceHandler : DelegatingHandler
         return await base.SendAsync(request, cancellationToken);
     }
 
-    /// <summary>Commands such as <c>weir top</c> outlast a stop, so each connection looks at the unit again.</summary>
+    /// <summary>Connects once the unit runs. The unit is checked for each connection, because commands such as <c>weir
+    /// top</c> outlast a stop.</summary>
     private async ValueTask<Stream> ConnectAsync(CancellationToken cancel)
     {
         var unit = await ServiceWait.UntilRunningAsync(await ServiceUnit.ShowAsync(_unit), ServiceWait.TimeMax, cancel);

@@ -7,7 +7,8 @@ using Weir.Node.Platform.Linux;
 namespace Weir.Node.Platform.LocalService;
 
 /// <summary>Gives root's commands access to a service, whatever credentials it has. The node keeps its own random token
-/// in a memory file. That works in every sandbox, and has no path at which somebody could put a link.</summary>
+/// in a memory file (memfd), which works in every sandbox, and has no path at which somebody could put a
+/// link.</summary>
 /// <seealso href="docs/formats/local-service.md"/>
 internal static partial class ServiceToken
 {
@@ -26,8 +27,9 @@ internal static partial class ServiceToken
         return file;
     }
 
-    /// <param name="process">Its folder below <c>/proc</c>.</param>
-    /// <returns>Null unless the process has a token, and every socket that listens at the address.</returns>
+    /// <param name="process">The process's folder below <c>/proc</c>.</param>
+    /// <returns>The token; null unless the process has one, and owns every socket that listens at the
+    /// address.</returns>
     public static string? Read(string process, IPEndPoint address)
     {
         try

@@ -5,12 +5,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.LocalService;
 
-/// <summary>Of several units, commands ask the one whose phase comes first.</summary>
+/// <summary>The state of a unit. If there are several units, commands use the one whose phase comes first in this
+/// order.</summary>
 internal enum ServicePhase
 {
     Running,
 
-    /// <summary>It starts or stops, or a job for that is queued.</summary>
+    /// <summary>The unit is starting or stopping, or a job for that is queued.</summary>
     Changing,
 
     /// <summary>Its process has ended, and systemd is about to start another.</summary>
@@ -20,7 +21,7 @@ internal enum ServicePhase
     Stopped,
 }
 
-/// <summary>What <c>systemctl show</c> said about a unit that runs Weir, or about its socket.</summary>
+/// <summary>The properties that <c>systemctl show</c> reports for a unit that runs Weir, or for its socket.</summary>
 internal sealed class ServiceUnit(string shown)
 {
     public const string Packaged = "weir.service";
@@ -35,7 +36,7 @@ internal sealed class ServiceUnit(string shown)
 
     public string Name => this["Id"];
 
-    /// <summary>For the commands in messages about a service.</summary>
+    /// <summary>The installation from which the commands in messages about this service are derived.</summary>
     public Installation Installation => Name == Packaged ? Installation.Package
         : new(InstallationKind.TakenOver) { Unit = Path.GetFileNameWithoutExtension(Name) };
 
@@ -80,7 +81,7 @@ internal sealed class ServiceUnit(string shown)
 
     public IEnumerable<string> List(string property) => _values[property];
 
-    /// <param name="time">Its timestamps count from the boot, as those of systemd do.</param>
+    /// <param name="time">A clock whose timestamps count from the boot, as systemd's do.</param>
     /// <returns>When the main process started; null if it never did.</returns>
     public DateTimeOffset? FindStartTime(TimeProvider time)
     {

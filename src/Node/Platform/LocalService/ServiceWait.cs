@@ -37,7 +37,8 @@ internal static class ServiceWait
         return unit;
     }
 
-    /// <summary>After a crash, the service gets one start. A start that fails during the wait ends it.</summary>
+    /// <summary>Whether it is worth waiting further. After a crash, the wait covers one restart, and ends if that
+    /// fails.</summary>
     internal static bool MayComeUp(ServiceUnit first, ServiceUnit now) => now.Phase switch
     {
         ServicePhase.Changing => true,
@@ -51,7 +52,7 @@ internal static class ServiceWait
         var run = unit["InvocationID"];
         var log = unit.Phase == ServicePhase.Stopped || run.Length == 0 ? ""
             : await QueryAsync(FailureLinesMax, $"_SYSTEMD_INVOCATION_ID={run}");
-        // If no process has run, as with a missing mount, only systemd has something to say.
+        // If no process has run, as with a missing mount, only systemd has logged anything.
         if (log.Length == 0) log = await QueryAsync(LastLinesMax, $"--unit={unit.Name}");
         if (log.Length == 0) return $"\n`sudo journalctl -u {unit.Name}` shows its log.";
         return "\nIts log ends with:" + string.Concat(log.Split('\n').Select(line => $"\n  {TerminalText.Line(line)}"));
@@ -59,7 +60,7 @@ internal static class ServiceWait
 
     private static async Task<string> ExplainAsync(ServiceUnit unit, string hint)
     {
-        // Before a takeover and after a giveback, the packaged service would only be a second collector.
+        // Before a takeover and after a giveback, starting the packaged service would only add a second collector.
         var isIdle = unit is { Name: ServiceUnit.Packaged, Phase: ServicePhase.Stopped }
             && unit["UnitFileState"] != "enabled";
         var collector = isIdle ? PackagedService.FindCollectorUnit() : null;

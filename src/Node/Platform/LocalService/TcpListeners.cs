@@ -9,7 +9,7 @@ internal static class TcpListeners
 
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-    /// <param name="url">Has an IP address, or <c>localhost</c>.</param>
+    /// <param name="url">A URL with an IP address, or with <c>localhost</c>.</param>
     public static IPEndPoint GetEndpoint(Uri url) =>
         new(IPAddress.TryParse(url.Host, out var address) ? address : IPAddress.Loopback, url.Port);
 
@@ -34,7 +34,8 @@ internal static class TcpListeners
            select $"socket:[{fields[9]}]",
     ];
 
-    /// <summary>The kernel prints an address as little-endian words of 32 bits.</summary>
+    /// <summary>Parses an endpoint of <c>/proc/net/tcp</c>, where the kernel prints addresses as little-endian 32-bit
+    /// words.</summary>
     private static IPEndPoint Parse(string text)
     {
         var parts = text.Split(':');

@@ -11,11 +11,11 @@ internal enum IdleReason
     /// <summary>The process was started with another value.</summary>
     NeedsRestart,
 
-    /// <summary>The unit was taken over, and does not read it.</summary>
+    /// <summary>The unit was taken over, and does not read the setting.</summary>
     NotRead,
 }
 
-/// <summary>A setting of a unit that has no effect. The texts have names, and never a value.</summary>
+/// <summary>A setting of a unit that has no effect. The texts name variables, but never show their values.</summary>
 internal sealed record IdleSetting(IdleReason Reason, string Cause, string Remedy);
 
 /// <summary>The variables with which a unit would start now, from its settings and its environment files.</summary>
@@ -70,7 +70,8 @@ internal sealed class UnitEnvironment
 
     private string Restart => $"run `{_unit.Installation.RestartCommand}`";
 
-    /// <summary>Asks whether <c>weir.service</c> is in use only where that matters.</summary>
+    /// <summary>Reads a unit's environment. It checks whether <c>weir.service</c> is in use only if the unit is another
+    /// one.</summary>
     public static async Task<UnitEnvironment> ReadAsync(ServiceUnit unit) =>
         new(unit) { IsPackagedInUse = unit.Name == ServiceUnit.Packaged || await PackagedService.IsInUseAsync() };
 
@@ -81,7 +82,8 @@ internal sealed class UnitEnvironment
         return [.. _overridden, .. FindStale(), .. isTakenOver && isAlone ? FindUnread() : []];
     }
 
-    /// <summary>A line with only a secret in Base64 reads as a name, with its padding as the value.</summary>
+    /// <summary>Whether a value is more than padding. A line with only a Base64 secret is parsed as a name, with its
+    /// padding as the value.</summary>
     private static bool HasValue(string value) => value.Trim('=').Length > 0;
 
     private static string JoinNames(IEnumerable<string> names) =>
@@ -115,7 +117,8 @@ internal sealed class UnitEnvironment
         return [new IdleSetting(IdleReason.NeedsRestart, cause, Restart)];
     }
 
-    /// <summary>A user who may not see the values can still see when a file was written.</summary>
+    /// <summary>Lists the environment files that were modified since the unit started. This works for a user who may
+    /// not read the values.</summary>
     private List<string> ListChangedFiles()
     {
         var startedAt = _unit.FindStartTime(TimeProvider.System);
@@ -130,7 +133,7 @@ internal sealed class UnitEnvironment
         foreach (var variable in started.Split('\0'))
             if (variable.Split('=', 2) is [var name, var value]) running[name] = value;
 
-        // The process also has systemd's variables, so a removal shows only for those of Weir.
+        // The process also has systemd's variables, so a removed variable can be detected only if it is one of Weir's.
         var own = WeirVariables.All.Select(variable => variable.Name).Where(name => name != WeirVariables.HandedOver);
         return [.. _variables.Keys.Union(own).Where(HasChanged)];
 

@@ -12,10 +12,11 @@ internal enum LineMistake
 
     NoEqualsSign,
 
-    /// <summary>The value takes in the following lines.</summary>
+    /// <summary>A quote is not closed, so the value includes the following lines.</summary>
     UnclosedQuote,
 
-    /// <summary>systemd has comments only at the start of a line.</summary>
+    /// <summary>The value contains what looks like a comment, but systemd allows comments only at the start of a
+    /// line.</summary>
     CommentInValue,
 
     RepeatedName,

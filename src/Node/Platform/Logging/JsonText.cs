@@ -5,7 +5,8 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Weir.Node.Platform.Logging;
 
-/// <summary>How Weir writes JSON: readable, because no page shows it without escaping.</summary>
+/// <summary>Weir's JSON settings. Characters are escaped as little as possible, for readability, which is safe because
+/// no web page shows the JSON without escaping it.</summary>
 /// <remarks>Types are written and read by generated code: <see cref="JsonTypes"/> lists them. Only structs,
 /// such as <see cref="JsonElement"/>, are deserialized asynchronously. Classes share their generic code, so one such
 /// call for a class adds state machines for all of them to the type tables of the native build: 2.3 MiB.</remarks>
@@ -13,16 +14,18 @@ internal static class JsonText
 {
     public static JavaScriptEncoder Encoder => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
 
-    /// <summary>Options of every answer of the admin endpoint.</summary>
+    /// <summary>The options for responses of the admin API.</summary>
     public static JsonSerializerOptions Answers { get; } = Create(JsonNamingPolicy.SnakeCaseLower, isIndented: true);
 
-    /// <summary>Options of the answers that the page is made of, which it reads as they are.</summary>
+    /// <summary>The options for the responses that the web UI is built from, which it uses without
+    /// conversion.</summary>
     public static JsonSerializerOptions PageAnswers { get; } = Create(JsonNamingPolicy.CamelCase, isIndented: true);
 
-    /// <summary>Options of what other programs write and read: names as theirs, no line breaks.</summary>
+    /// <summary>The options for JSON that other programs write and read: camel-case names, and no line
+    /// breaks.</summary>
     public static JsonSerializerOptions Foreign { get; } = Create(JsonNamingPolicy.CamelCase, isIndented: false);
 
-    /// <param name="options">Null: <see cref="Answers"/>.</param>
+    /// <param name="options">Null for <see cref="Answers"/>.</param>
     public static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions? options = null) =>
         (JsonTypeInfo<T>)(options ?? Answers).GetTypeInfo(typeof(T));
 
@@ -32,16 +35,16 @@ internal static class JsonText
 
     public static byte[] ToBytes<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, TypeOf<T>());
 
-    /// <exception cref="JsonException">It is something else.</exception>
+    /// <exception cref="JsonException">The JSON is invalid, is null, or does not match the type.</exception>
     public static T Read<T>(ReadOnlySpan<byte> json, JsonSerializerOptions? options = null) =>
         JsonSerializer.Deserialize(json, TypeOf<T>(options)) ?? throw new JsonException("unexpected null");
 
-    /// <exception cref="JsonException">It is something else.</exception>
+    /// <exception cref="JsonException">The JSON does not match the type.</exception>
     public static T? Read<T>(JsonElement json, JsonSerializerOptions? options = null) =>
         json.Deserialize(TypeOf<T>(options));
 
     /// <summary>Reads the body of a request.</summary>
-    /// <exception cref="JsonException">It is something else.</exception>
+    /// <exception cref="JsonException">The body is invalid JSON, or does not match the type.</exception>
     /// <exception cref="InvalidOperationException">Its content type is not JSON.</exception>
     public static async Task<T?> ReadAsync<T>(HttpRequest request) =>
         Read<T>(await request.ReadFromJsonAsync(TypeOf<JsonElement>()));
@@ -55,7 +58,7 @@ internal static class JsonText
             Converters = { new Seconds() },
         };
 
-    /// <summary>Durations as numbers of seconds, as everywhere in answers.</summary>
+    /// <summary>Converts durations to and from numbers of seconds, the unit used in all responses.</summary>
     private sealed class Seconds : JsonConverter<TimeSpan>
     {
         public override TimeSpan Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>

@@ -10,18 +10,17 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Platform.Logging;
 
 /// <summary>Sends Weir's own log lines to the receivers of <c>logging.write_to</c>.</summary>
-/// <remarks>
-/// The only source that may lose lines: a log that waited for its own delivery could stop the node. What does not fit
-/// into the queue is counted. What the receivers' stages log about these lines is not sent to them again, for that
-/// would
-/// never end; what their destinations log is throttled as all else.
-/// </remarks>
+/// <remarks>This is the only source that may lose lines, because a log that waited for its own delivery could stop the
+/// node. Lines that do not fit into the queue are counted. Messages that the receivers' stages log about these lines
+/// are not sent again, which would loop forever. Messages of their destinations are throttled like all
+/// others.</remarks>
 internal sealed class OwnLogSource
 {
-    /// <summary>Lines that wait at the most.</summary>
+    /// <summary>The capacity of the queue, in lines.</summary>
     public const int LinesMax = 1000;
 
-    /// <summary>This thread is in the receivers' synchronous part: their stages and rules.</summary>
+    /// <summary>True while this thread runs the synchronous part of the receivers, that is, their stages and
+    /// rules.</summary>
     [ThreadStatic]
     private static bool _isSending;
 
@@ -53,7 +52,7 @@ internal sealed class OwnLogSource
         set => _receivers = value;
     }
 
-    /// <summary>Works until cancelled.</summary>
+    /// <summary>Sends queued lines until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         using var inlet = new FanOut(() => _receivers);

@@ -12,29 +12,28 @@ namespace Weir.Node.Platform.Logging;
 
 public enum ProcessLogFormat : byte { Logfmt, Json }
 
-/// <summary>Weir's own log: one line an event, logfmt or JSON, to stderr.</summary>
-/// <remarks>
-/// Throttled per component and message: past <see cref="BurstMax"/> lines in <see cref="Window"/> further ones are
-/// counted, and the next window's first line says how many were left out. So a failing endpoint cannot fill a disk, and
-/// a node that collects its own container's log cannot feed itself in a loop. What a user asked to see is not
-/// throttled.
-/// </remarks>
+/// <summary>Weir's own log, which writes one line for each event to stderr, as logfmt or JSON.</summary>
+/// <remarks>It is throttled for each component and message: after <see cref="BurstMax"/> lines in a
+/// <see cref="Window"/>, further ones are only counted, and the next window's first line reports how many were omitted.
+/// So a failing endpoint cannot fill a disk, and a node that collects its own container's log cannot feed itself in a
+/// loop. Output that a user asked for is not throttled.</remarks>
 public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessLog
 {
-    /// <summary>Lines of one kind that a window lets through.</summary>
+    /// <summary>How many lines with the same component and message are written in one window.</summary>
     public const int BurstMax = 10;
 
-    /// <summary>The same for debug lines, of which there is one for each target of a host.</summary>
+    /// <summary>The limit for debug lines. It is higher, because there is one for each target of a host.</summary>
     internal const int DebugBurstMax = 1000;
 
-    /// <summary>Kinds of lines that are told apart; past that all share one budget.</summary>
+    /// <summary>The limit on component and message pairs with their own budget. Further ones share one
+    /// budget.</summary>
     public const int KindsMax = 4096;
 
-    /// <summary>How long a budget lasts from its first line on.</summary>
+    /// <summary>The length of a throttling window, which begins with its first line.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<(string Component, string Message), Budget> _budgets = new();
-    /// <summary>Characters of the newest lines that are kept for who asks what happened.</summary>
+    /// <summary>The limit, in characters, on the recent lines that are kept for diagnostics.</summary>
     private const int RecentMax = 256 * 1024;
 
     private readonly Lock _gate = new();
@@ -44,15 +43,16 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
 
     public LogSeverity Level { get; set; } = LogSeverity.Info;
 
-    /// <summary>Goes before <see cref="Level"/>, which the configuration sets; null: nobody asked.</summary>
+    /// <summary>A level that overrides <see cref="Level"/>, which the configuration sets; null if none was
+    /// requested.</summary>
     public LogSeverity? LevelAsked { get; init; }
 
     public ProcessLogFormat Format { get; set; } = ProcessLogFormat.Logfmt;
 
-    /// <summary>Gets each line as it is written: where <c>logging.write_to</c> sends it on.</summary>
+    /// <summary>Receives each line as it is written, so that it can be forwarded to <c>logging.write_to</c>.</summary>
     public Action<LogSeverity, string>? Written { get; set; }
 
-    /// <summary>The newest lines, without what was printed for a user.</summary>
+    /// <summary>The most recent lines, without those from <see cref="Print"/>.</summary>
     public IReadOnlyList<string> Recent
     {
         get
@@ -76,15 +76,15 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
     }
 
     /// <inheritdoc/>
-    /// <remarks>Not sent on to <c>logging.write_to</c>: entries that come from there would come again for
-    /// ever.</remarks>
+    /// <remarks>These lines are not forwarded to <c>logging.write_to</c>, because entries that come from there would
+    /// loop forever.</remarks>
     public void Print(string component, string message, params ReadOnlySpan<LogField> fields)
     {
         if (!IsEnabled(LogSeverity.Info)) return;
         lock (_gate) Output(LogSeverity.Info, component, message, fields, suppressed: 0);
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Adds a line to the recent ones. The caller holds the lock.</summary>
     private void Keep(string line)
     {
         _recent.Enqueue(line);
@@ -92,7 +92,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
         while (_recentLength > RecentMax) _recentLength -= _recent.Dequeue().Length;
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Formats and writes a line. The caller holds the lock.</summary>
     private string Output(
         LogSeverity severity, string component, string message, ReadOnlySpan<LogField> fields, int suppressed)
     {

@@ -6,19 +6,20 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Finds keys where AWS' own programs look for them, in the same order: configuration, environment, the token
-/// of a Kubernetes pod, the file of a profile, the container's role, the machine's role.</summary>
-/// <param name="environment">Values of variables; null where one is not set.</param>
+/// <summary>Finds AWS credentials in the same order as AWS's own tools: the configuration, the environment, a
+/// Kubernetes pod's token, a profile file, the container's role, and the instance's role.</summary>
+/// <param name="environment">Returns the value of an environment variable, or null if it is not set.</param>
 internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> environment, TimeProvider time)
     : IDisposable
 {
     private const int AnswerBytesMax = 1 << 20;
     private const string SessionName = "weir";
 
-    /// <summary>Lent keys are renewed this long before they end.</summary>
+    /// <summary>Temporary credentials are renewed this long before they expire.</summary>
     private static readonly TimeSpan ExpiryMargin = TimeSpan.FromMinutes(1);
 
-    /// <summary>Where there is no machine's role, its address answers nothing at all.</summary>
+    /// <summary>The timeout for the instance metadata service. It is short, because outside EC2 that address does not
+    /// respond at all.</summary>
     private static readonly TimeSpan MachineTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
@@ -28,18 +29,19 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         Timeout = Timeout, MaxResponseContentBufferSize = AnswerBytesMax,
     };
 
-    /// <exception cref="CredentialException">Nothing says it.</exception>
+    /// <exception cref="CredentialException">Neither the options nor the environment set a region.</exception>
     public string Region =>
         FirstOf(options.Region, Variable("AWS_REGION"), Variable("AWS_DEFAULT_REGION")) is { Length: > 0 } region
             ? region : throw new CredentialException("sigv4: no region is configured: set region, or AWS_REGION");
 
-    /// <summary>Where roles are assumed. In GovCloud, the regular endpoint is the FIPS one.</summary>
+    /// <summary>The STS endpoint at which roles are assumed. In GovCloud, the regular endpoint is the FIPS
+    /// one.</summary>
     /// <exception cref="CredentialException">There is no region.</exception>
     public string StsAddress => FirstOf(Variable("AWS_ENDPOINT_URL_STS"),
         options.UsesFipsEndpoint && !Region.StartsWith("us-gov-", StringComparison.Ordinal)
             ? $"https://sts-fips.{Region}.amazonaws.com/" : $"https://sts.{Region}.amazonaws.com/");
 
-    /// <exception cref="CredentialException">There are none, or a role is refused.</exception>
+    /// <exception cref="CredentialException">No credentials were found, or a role could not be assumed.</exception>
     public async Task<Expiring<AwsKeys>> FindAsync(CancellationToken cancel)
     {
         try
@@ -52,7 +54,8 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         catch (Exception fault) when (fault is JsonException or XmlException or KeyNotFoundException
             or InvalidOperationException or FormatException)
         {
-            throw new CredentialException("sigv4: the AWS response contains no keys"); // the text may hold some
+            // the response is not quoted, because it may contain keys
+            throw new CredentialException("sigv4: the AWS response contains no keys");
         }
         catch (HttpRequestException fault) when (fault is not CredentialException)
         {
@@ -141,8 +144,9 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         }
     }
 
-    /// <summary>Takes on a role.</summary>
-    /// <param name="keys">Sign the request; null where a token does.</param>
+    /// <summary>Assumes a role through STS, and returns its temporary credentials.</summary>
+    /// <param name="keys">The keys that sign the request; null if a web identity token authenticates it
+    /// instead.</param>
     private async Task<Expiring<AwsKeys>> AssumeAsync(
         string action, string role, AwsKeys? keys, CancellationToken cancel, params (string, string)[] more)
     {

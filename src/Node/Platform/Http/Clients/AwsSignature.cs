@@ -5,11 +5,11 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>What requests to AWS are signed with.</summary>
-/// <param name="Token">Of keys that are lent for some time; empty where they last.</param>
+/// <summary>The credentials with which requests to AWS are signed.</summary>
+/// <param name="Token">The session token of temporary credentials; empty for permanent ones.</param>
 internal sealed record AwsKeys(string Id, Secret Key, Secret Token);
 
-/// <summary>Signs requests by AWS' Signature Version 4.</summary>
+/// <summary>Signs requests with AWS Signature Version 4.</summary>
 /// <seealso href="docs/decisions/0042-aws-signatures.md"/>
 internal static class AwsSignature
 {
@@ -18,7 +18,7 @@ internal static class AwsSignature
     private const string DateHeader = "X-Amz-Date";
     private const string Algorithm = "AWS4-HMAC-SHA256";
 
-    /// <param name="request">Its headers that count get their last values before.</param>
+    /// <param name="request">The request. Its signed headers must already have their final values.</param>
     /// <param name="bodyHash">SHA-256 of the body in hexadecimal digits.</param>
     public static void Sign(
         HttpRequestMessage request, string bodyHash, AwsKeys keys, string region, string service, DateTimeOffset at)
@@ -55,11 +55,12 @@ internal static class AwsSignature
 
     private static void Set(HttpRequestMessage request, string name, string value)
     {
-        request.Headers.Remove(name); // of a request that is sent again
+        request.Headers.Remove(name); // a retried request still has the old value
         if (value.Length > 0) request.Headers.TryAddWithoutValidation(name, value);
     }
 
-    /// <summary>Escaped once more than it is sent, as all services but S3 want it.</summary>
+    /// <summary>Returns the canonical path, which is escaped once more than on the wire, as all services except S3
+    /// require.</summary>
     private static string PathOf(Uri url) => string.Join('/', url.AbsolutePath.Split('/').Select(Uri.EscapeDataString));
 
     private static string QueryOf(Uri url) => string.Join('&', url.Query.TrimStart('?')

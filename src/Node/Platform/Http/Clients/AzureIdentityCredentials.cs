@@ -3,21 +3,22 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Tokens for a managed identity: the Azure machine that this process runs on gives them to whoever
-/// asks.</summary>
+/// <summary>Gets tokens for an Azure managed identity from the metadata service of the machine that this process runs
+/// on.</summary>
 internal sealed class AzureIdentityCredentials : TokenCredentials
 {
     public const string Machine = "http://169.254.169.254";
 
-    /// <summary>Names another address, as for Azure's own programs.</summary>
+    /// <summary>The environment variable that overrides the metadata service's address, as in Azure's own
+    /// SDKs.</summary>
     public const string MachineVariable = "AZURE_POD_IDENTITY_AUTHORITY_HOST";
 
-    /// <summary>Outside of Azure nothing answers at that address.</summary>
+    /// <summary>The request timeout. Outside Azure, the metadata address does not respond.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly Uri _address;
 
-    /// <param name="environment">Values of variables; null where one is not set.</param>
+    /// <param name="environment">Returns the value of an environment variable, or null if it is not set.</param>
     public AzureIdentityCredentials(AzureAdOptions options, Func<string, string?> environment, TimeProvider time)
         : base("azuread", new HttpClient(HttpClients.CreateHandler(new HttpClientOptions(), time))
         {
@@ -28,12 +29,13 @@ internal sealed class AzureIdentityCredentials : TokenCredentials
         _address = new Uri($"{machine.TrimEnd('/')}/{FormatPath(options.Resource, options.ManagedIdentity!.ClientId)}");
     }
 
-    /// <param name="client">Null: the machine's own identity.</param>
+    /// <param name="client">The client id of a user-assigned identity; null for the machine's own identity.</param>
     public static string FormatPath(string resource, string? client) =>
         $"metadata/identity/oauth2/token?api-version=2018-02-01&resource={Uri.EscapeDataString(resource)}"
         + (client is null ? "" : $"&client_id={Uri.EscapeDataString(client)}");
 
-    /// <summary>With a header that a redirected browser cannot send.</summary>
+    /// <summary>Creates a token request with the <c>Metadata</c> header, which the service requires because a
+    /// redirected browser cannot send it.</summary>
     public static HttpRequestMessage CreateRequest(Uri address) =>
         new(HttpMethod.Get, address) { Headers = { { "Metadata", "true" } } };
 

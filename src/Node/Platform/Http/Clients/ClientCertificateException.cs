@@ -10,7 +10,7 @@ internal sealed class ClientCertificateException(string message) : IOException(m
     /// <summary>OpenSSL's error code for a received alert is 1000 plus its number, in the lowest bits.</summary>
     private const int ReasonMask = 0xFFF, AlertOffset = 1000;
 
-    /// <param name="own">Null if the client has no certificate.</param>
+    /// <param name="own">The client's certificate; null if it has none.</param>
     /// <returns>Null unless the failure is an alert about a certificate (RFC 8446, section 6).</returns>
     public static ClientCertificateException? FromAlert(Exception? failure, X509Certificate2? own)
     {

@@ -13,7 +13,7 @@ internal static class ClientCiphers
     /// <summary>The record's header, the handshake's header, the version and the random bytes.</summary>
     private const int SessionIdOffset = 5 + 4 + 2 + 32;
 
-    /// <summary>A signal in the list, not a cipher suite (RFC 5746).</summary>
+    /// <summary>A pseudo cipher suite that only signals support for secure renegotiation (RFC 5746).</summary>
     private const TlsCipherSuite RenegotiationInfo = (TlsCipherSuite)0x00FF;
 
     private static readonly TlsCipherSuite[] OfRuntime =
@@ -33,7 +33,8 @@ internal static class ClientCiphers
 
     private static readonly Lazy<CipherSuitesPolicy?> Policy = new(CreatePolicy);
 
-    /// <summary>The first call initializes OpenSSL, which a node without TLS connections is spared.</summary>
+    /// <summary>Sets the cipher suites of the options. The first call initializes OpenSSL, so a node without TLS
+    /// connections avoids that cost.</summary>
     public static SslClientAuthenticationOptions AddTo(SslClientAuthenticationOptions options)
     {
         options.CipherSuitesPolicy = Policy.Value;
@@ -49,7 +50,7 @@ internal static class ClientCiphers
             ? new CipherSuitesPolicy(offered.Concat(OnlyOfGo)) : null;
     }
 
-    /// <returns>No bytes if the system's policy allows no handshake.</returns>
+    /// <returns>The bytes of a ClientHello; empty if the system's policy allows no handshake.</returns>
     private static byte[] CreateHello()
     {
         using var hello = new MemoryStream();

@@ -2,8 +2,8 @@ using System.Net;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>The environment's proxy, except for addresses that mean this host. A proxy would take those for its own,
-/// and it would see the request's token.</summary>
+/// <summary>The proxy from the environment, except for addresses of this host. A proxy would resolve those to itself,
+/// and would see the request's token.</summary>
 /// <remarks>Go's tools make this exception by themselves, so shells often have no <c>no_proxy</c>.</remarks>
 internal sealed class CommandProxy(IWebProxy environment) : IWebProxy
 {

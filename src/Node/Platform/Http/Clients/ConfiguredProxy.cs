@@ -4,7 +4,8 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>The proxy of a client, if its server is to be reached through one.</summary>
+/// <summary>The proxy that a client's options or the environment configure, with its exceptions and
+/// credentials.</summary>
 internal sealed class ConfiguredProxy : IWebProxy
 {
     private readonly Uri? _forHttp;
@@ -23,35 +24,37 @@ internal sealed class ConfiguredProxy : IWebProxy
 
     public ICredentials? Credentials { get; set; }
 
-    /// <summary>The user and password for a proxy, as a header; null for none.</summary>
+    /// <summary>Returns the proxy's user and password as a Basic authorization header; null if it has none.</summary>
     public AuthenticationHeaderValue? BasicOf(Uri proxy) => Credentials?.GetCredential(proxy, "Basic") is { } user
         ? Clients.Credentials.Basic(user.UserName, user.Password) : null;
 
-    /// <summary>Gives a request that the proxy reads its password at once: after a 407 the body would travel
-    /// twice.</summary>
+    /// <summary>Adds the proxy's credentials to a plain HTTP request in advance, because after a 407 the body would be
+    /// sent twice.</summary>
     /// <param name="isProxied">False if the request goes directly, or through a tunnel of Weir's own.</param>
     public void Authorize(HttpRequestMessage request, bool isProxied)
     {
         var server = request.RequestUri!;
         var isRead = isProxied && server.Scheme == Uri.UriSchemeHttp && _forHttp!.Scheme is "http" or "https";
-        // A request that was redirected still has the header, and the proxy may not be there to take it out.
+        // A redirected request still has the header. It is cleared, because there may be no proxy to remove it.
         if (_forHttp is not null && BasicOf(_forHttp) is { } basic)
             request.Headers.ProxyAuthorization = isRead ? basic : null;
     }
 
-    /// <summary>The same for the runtime's own CONNECT, which is seen only when a connection is made for it.</summary>
+    /// <summary>Adds the proxy's credentials to the runtime's own CONNECT request, which is visible only while a
+    /// connection is opened for it.</summary>
     public void AuthorizeTunnel(HttpRequestMessage request)
     {
         if (request.Method == HttpMethod.Connect) request.Headers.ProxyAuthorization ??= BasicOf(request.RequestUri!);
     }
 
-    /// <returns>Null when the options name none.</returns>
+    /// <returns>Null if the options configure no proxy.</returns>
     /// <param name="variable">Reads an environment variable.</param>
     public static ConfiguredProxy? From(ProxyOptions options, Func<string, string?>? variable = null)
     {
         variable ??= Environment.GetEnvironmentVariable;
 
-        // As Go: a list of exceptions, and the environment, spare this machine too.
+        // As in Go, loopback bypasses the proxy if there is a no_proxy list, or if the proxy comes from the
+        // environment.
         if (options.Url.Length > 0)
             return new ConfiguredProxy(options.Url, options.Url, options.NoProxy, options.NoProxy.Length > 0);
         if (!options.FromEnvironment) return null;
@@ -83,7 +86,7 @@ internal sealed class ConfiguredProxy : IWebProxy
     public bool IsBypassed(Uri host) =>
         GetProxy(host) is null || (_spareLoopback && host.IsLoopback) || _without.Contains(host);
 
-    /// <returns>Without its user: the runtime's error messages show it.</returns>
+    /// <returns>The proxy's URL without its credentials, because the runtime shows the URL in error messages.</returns>
     private static Uri? AddressOf(string text, out NetworkCredential? user)
     {
         user = null;

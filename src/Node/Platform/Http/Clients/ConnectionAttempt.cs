@@ -10,7 +10,8 @@ internal enum ConnectionStep
     Handshake,
 }
 
-/// <summary>Travels with a request: how to open a connection for it, and how far that has come.</summary>
+/// <summary>Attached to a request, this holds the settings for opening its connection, and the step that the attempt
+/// has reached.</summary>
 internal sealed class ConnectionAttempt
 {
     private static readonly HttpRequestOptionsKey<ConnectionAttempt> Key = new("weir.connection_attempt");
@@ -18,15 +19,16 @@ internal sealed class ConnectionAttempt
     /// <summary>The name for TLS; "" for the <c>Host</c> header or, without one, the URL's host.</summary>
     public string ServerName { get; init; } = "";
 
-    /// <summary>A proxy is asked for a tunnel even to a server without TLS.</summary>
+    /// <summary>Whether a proxy is asked for a tunnel even if the server does not use TLS.</summary>
     public bool AlwaysTunnels { get; init; }
 
     public ConnectionStep Step { get; set; }
 
-    /// <summary>Why the new TLS connection ended before its first byte; null if it has not.</summary>
+    /// <summary>Why the new TLS connection ended before its first byte of data; null if it has not ended.</summary>
     public IOException? Rejection { get; set; }
 
-    /// <summary>The runtime's own CONNECT requests have none, and get a new one.</summary>
+    /// <summary>Returns the request's attempt, or a new one for the runtime's own CONNECT requests, which have
+    /// none.</summary>
     public static ConnectionAttempt Get(HttpRequestMessage request) =>
         request.Options.TryGetValue(Key, out var attempt) ? attempt : new ConnectionAttempt();
 
@@ -34,7 +36,7 @@ internal sealed class ConnectionAttempt
 }
 
 /// <summary>The inner exception of a request that was cancelled before it had a connection.</summary>
-/// <param name="proxy">Without credentials; null for a direct connection.</param>
+/// <param name="proxy">The proxy's URL without credentials; null for a direct connection.</param>
 internal sealed class UnconnectedException(ConnectionStep step, Uri? proxy) : IOException(step switch
 {
     ConnectionStep.NameLookup => "the name lookup did not finish",

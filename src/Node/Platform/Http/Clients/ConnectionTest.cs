@@ -12,7 +12,7 @@ internal sealed class ConnectionTest : IConnector
 {
     private volatile bool _isConnected;
 
-    /// <exception cref="HttpRequestException">There is no connection.</exception>
+    /// <exception cref="HttpRequestException">No connection could be established.</exception>
     public static async Task RunAsync(
         Uri server, HttpClientOptions options, TimeProvider time, CancellationToken cancel)
     {
@@ -26,7 +26,7 @@ internal sealed class ConnectionTest : IConnector
         }
         catch (HttpRequestException) when (test._isConnected)
         {
-            // The runtime connects only for a request, and NoteReady has ended that before its first byte.
+            // The runtime connects only for a request, and NoteReady has aborted that request before its first byte.
         }
     }
 
@@ -41,7 +41,8 @@ internal sealed class ConnectionTest : IConnector
         throw new IOException("the test ends before the request");
     }
 
-    /// <summary>A test within a push can meet files that are being renewed, which must fail like a request.</summary>
+    /// <summary>Loads the TLS files. A test during a push can find files that are being renewed, which must fail in the
+    /// same way as a request.</summary>
     private static TlsMaterial LoadTls(HttpClientOptions options)
     {
         try

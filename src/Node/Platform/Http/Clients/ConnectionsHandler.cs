@@ -6,13 +6,15 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Holds the connections of a client, and takes new ones when they are in doubt: a file of
-/// <c>tls_config</c> has changed, a request to their server got no answer, or it keeps answering 5xx.</summary>
-/// <remarks>HTTP/2 keeps a connection when a request on it times out, so a silent one would be used again and again.
-/// Pings find that too, but servers of gRPC send a client away that pings more often than every five minutes.</remarks>
+/// <summary>Holds the connection pools of a client, and replaces connections that are suspect: a file of
+/// <c>tls_config</c> has changed, a request to their server got no response, or the server keeps responding with
+/// 5xx.</summary>
+/// <remarks>HTTP/2 keeps a connection when a request on it times out, so a dead connection would be reused
+/// indefinitely. Pings would detect that too, but gRPC servers disconnect a client that pings more often than every
+/// five minutes.</remarks>
 internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
 {
-    /// <summary>Servers with a pool of their own. With one more, all pools begin anew.</summary>
+    /// <summary>The limit on servers with a pool of their own. If it is exceeded, all pools are replaced.</summary>
     private const int ServersApartMax = 256;
 
     /// <summary>5xx responses in a row after which the server's name is looked up again. A retired load balancer
@@ -21,13 +23,14 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
 
     private static readonly AsyncLocal<bool> IsFresh = new();
 
-    /// <summary>How long a connection serves before a new one asks DNS again.</summary>
+    /// <summary>How long a connection is used before it is replaced, so that DNS is queried again.</summary>
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(15);
 
-    /// <summary>Whoever asks a server once a minute finds its connection open.</summary>
+    /// <summary>The idle timeout. It is long enough that a client that polls once a minute finds its connection
+    /// open.</summary>
     private static readonly TimeSpan ConnectionIdleMax = TimeSpan.FromMinutes(5);
 
-    // As the clients of Kubernetes have them.
+    // The same values as in Kubernetes' clients.
     private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(15);
 
@@ -41,8 +44,9 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
     private readonly bool _pings;
     private readonly WatchedFiles _files;
 
-    // The runtime cannot close the connections to one server of a pool. So that server moves to a pool of its own,
-    // and the others, such as the targets of a scrape, keep their connections. Null: made at its next request.
+    // The runtime cannot close the connections to just one server of a pool. So a suspect server moves to its own pool,
+    // and the others, such as the targets of a scrape, keep their connections. A null pool is created at the server's
+    // next request.
     private readonly Dictionary<(string Host, int Port), Pool?> _apart = [];
     private readonly Dictionary<(string Host, int Port), int> _serverErrors = [];
     private Pool? _shared;
@@ -50,7 +54,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
     private volatile Dialled? _dialled;
     private bool _isDisposed;
 
-    /// <param name="pings">Whether connections of HTTP/2 are pinged while they carry streams.</param>
+    /// <param name="pings">Whether HTTP/2 connections are pinged while they carry streams.</param>
     /// <exception cref="ComponentException">A certificate cannot be read.</exception>
     public ConnectionsHandler(HttpClientOptions options, bool pings)
     {
@@ -59,11 +63,11 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
         _material = new TlsMaterial(_tls);
     }
 
-    /// <summary>Paces all connections; null if they are not paced.</summary>
+    /// <summary>Paces the reads of all connections; null if they are not paced.</summary>
     public ReadTick? Tick { get; init; }
 
-    /// <summary>Each request that the work makes, with any client, gets a new connection. An open connection can
-    /// outlive a change of the firewall or of DNS.</summary>
+    /// <summary>Runs the work so that each of its requests, with any client, gets a new connection. An open connection
+    /// can outlive a change of the firewall or of DNS.</summary>
     public static async Task<T> UseFreshAsync<T>(Func<Task<T>> work)
     {
         IsFresh.Value = true;
@@ -106,7 +110,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
         request.Version.Major >= 2 && (request.RequestUri!.Scheme == Uri.UriSchemeHttps
             || request.VersionPolicy != HttpVersionPolicy.RequestVersionOrLower);
 
-    /// <exception cref="CredentialException">The files have changed, and cannot be used.</exception>
+    /// <exception cref="CredentialException">The TLS files have changed, and cannot be used.</exception>
     private Pool Enter((string Host, int Port) server)
     {
         lock (_gate)
@@ -153,13 +157,13 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
     private static bool IsGrpcUnavailable(HttpResponseMessage response) =>
         response.Headers.NonValidated.TryGetValues("grpc-status", out var status) && status.ToString() == "14";
 
-    /// <param name="doubted">The pool that the failed request was in.</param>
+    /// <param name="doubted">The pool that the failed request used.</param>
     private void SetApart((string Host, int Port) server, Pool doubted)
     {
         lock (_gate)
         {
             var isApart = _apart.TryGetValue(server, out var own);
-            if (doubted != (isApart ? own : _shared)) return; // another request has failed before
+            if (doubted != (isApart ? own : _shared)) return; // an earlier failure has already replaced that pool
             own?.Leave();
             _apart[server] = null;
             if (_apart.Count > ServersApartMax) LeaveAll();
@@ -178,7 +182,8 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
 
     void IConnector.Configure(SocketsHttpHandler sockets)
     {
-        sockets.EnableMultipleHttp2Connections = true; // a server allows so many requests on one, and logs are followed
+        // servers limit the streams of one connection, and following logs holds streams open
+        sockets.EnableMultipleHttp2Connections = true;
         sockets.PooledConnectionLifetime = ConnectionLifetime;
         sockets.PooledConnectionIdleTimeout = ConnectionIdleMax;
         sockets.KeepAlivePingDelay = _pings ? PingDelay : Timeout.InfiniteTimeSpan;
@@ -205,10 +210,12 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
 
     private sealed record Dialled(string Host, string Address);
 
-    /// <summary>Connections that are closed when their last user has left. Answers that have begun go on.</summary>
+    /// <summary>A connection pool that is closed when its last user has left. Responses that have begun
+    /// continue.</summary>
     private sealed class Pool(Transport transport)
     {
-        // The handler is the first, and each request that waits for its answer is one. Under the handler's gate.
+        // The handler counts as one user, and so does each request that waits for its response. Guarded by the
+        // handler's lock.
         private int _users = 1;
 
         public HttpMessageInvoker Connections { get; } = new(transport);

@@ -4,19 +4,20 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>What goes into the <c>Authorization</c> header.</summary>
+/// <summary>Supplies the <c>Authorization</c> header of requests.</summary>
 internal abstract class Credentials : IDisposable
 {
-    /// <summary>Writes the header of a request that is complete otherwise.</summary>
-    /// <exception cref="HttpRequestException">They could not be had.</exception>
+    /// <summary>Adds the header to a request that is otherwise complete.</summary>
+    /// <exception cref="HttpRequestException">The credentials could not be obtained.</exception>
     public abstract ValueTask AddToAsync(HttpRequestMessage request, CancellationToken cancel);
 
-    /// <summary>The server answered 401 or 403: what was kept may be worth nothing any more.</summary>
+    /// <summary>Called when the server responded with 401 or 403, so that cached credentials can be
+    /// discarded.</summary>
     public virtual void Refused()
     {
     }
 
-    /// <summary>The one way that the options name; null for none.</summary>
+    /// <summary>Creates the credentials that the options configure; null if there are none.</summary>
     public static Credentials? From(HttpClientOptions options, TimeProvider time)
     {
         if (options.BasicAuth is { } basic) return new BasicCredentials(basic);
@@ -68,7 +69,7 @@ internal sealed class SchemeCredentials(string scheme, SecretFile secret) : Cred
     public override async ValueTask AddToAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         var value = HeaderValues.Trim(Header, $"{_scheme} {await secret.ReadAsync(cancel)}");
-        // Not as a parsed header: the runtime throws at a scheme that is not one word.
+        // Added without validation, because the runtime throws if a scheme is not a single word.
         request.Headers.Remove(Header);
         request.Headers.TryAddWithoutValidation(Header, value);
     }

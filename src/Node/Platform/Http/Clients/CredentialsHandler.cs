@@ -3,7 +3,8 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Adds what the configured server, and only that one, may see: credentials and configured headers.</summary>
+/// <summary>Adds the credentials and the configured headers to a request, unless a redirect has led it away from the
+/// configured server.</summary>
 internal sealed class CredentialsHandler(Credentials? credentials, HttpClientOptions options, HttpMessageHandler inner)
     : DelegatingHandler(inner)
 {

@@ -11,7 +11,8 @@ namespace Weir.Node.Platform.Http.Clients;
 /// <summary>Opens TCP and TLS connections.</summary>
 internal static class Dialer
 {
-    // The kernel probes a quiet connection, and ends it about a minute after the last sign of its peer.
+    // TCP keep-alive: the kernel probes an idle connection, and closes it about a minute after it last heard from the
+    // peer.
     private const int QuietSeconds = 30;
     private const int ProbeIntervalSeconds = 10;
     private const int ProbesMax = 3;
@@ -38,7 +39,8 @@ internal static class Dialer
     public static ValueTask<Stream> DialAsync(SocketsHttpConnectionContext context, CancellationToken cancel) =>
         new(DialAsync(context.DnsEndPoint, tick: null, cancel));
 
-    /// <summary>For commands: it has the environment's proxy for other hosts, and the system's trust.</summary>
+    /// <summary>Creates the handler for CLI commands. It uses the environment's proxy for other hosts, and the system's
+    /// trusted certificates.</summary>
     public static SocketsHttpHandler CreateHandler() => new()
     {
         ConnectCallback = DialAsync,
@@ -47,7 +49,7 @@ internal static class Dialer
     };
 
     /// <summary>Opens a TCP connection with keep-alive.</summary>
-    /// <param name="tick">Paces the connection; null if it is not paced.</param>
+    /// <param name="tick">Paces the reads of the connection; null if they are not paced.</param>
     public static async Task<Stream> DialAsync(DnsEndPoint target, ReadTick? tick, CancellationToken cancel) =>
         await DialAsync(await AddressRace.ResolveAsync(target.Host, cancel), target.Port, tick, cancel);
 

@@ -8,15 +8,15 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Platform.Http.Clients;
 
 /// <summary>Hides the credentials of a request where its response repeats them, as some gateways do.</summary>
-/// <remarks>Delivery reads the wording, the numbers and the label sets of a rejection. So label sets always stay, and a
-/// value that can be an ordinary word or number is hidden only after its name, or if the credentials were rejected.
-/// </remarks>
+/// <remarks>Delivery parses the wording, the numbers and the label sets of a rejection. So label sets are kept, and a
+/// value that could be an ordinary word or number is hidden only if it follows its name. If the credentials were
+/// rejected, every occurrence is hidden.</remarks>
 internal static partial class EchoedSecrets
 {
     private const int LengthMin = 4;
 
-    /// <param name="text">From the response.</param>
-    /// <param name="query">Of the configured URL.</param>
+    /// <param name="text">Text from the response.</param>
+    /// <param name="query">The query of the configured URL.</param>
     public static string Hide(string text, HttpResponseMessage response, string query = "")
     {
         if (text.Length == 0 || response.RequestMessage is null) return text;
@@ -41,8 +41,8 @@ internal static partial class EchoedSecrets
         return DisplayUrl.Replace(text, hidden);
     }
 
-    /// <summary>Without its question mark, a query is part of the path, which the page for a 404 often repeats.
-    /// </summary>
+    /// <summary>Returns the part of a path that looks like a query. If its question mark is missing, a query is part of
+    /// the path, which 404 pages often repeat.</summary>
     private static string FindQueryInPath(HttpRequestMessage request)
     {
         var path = request.RequestUri is { IsAbsoluteUri: true } url ? url.AbsolutePath : "";
@@ -92,7 +92,8 @@ internal static partial class EchoedSecrets
     [GeneratedRegex(@"^(?:[A-Za-z][a-z]{0,12}|[\d.-]{1,13})$")]
     private static partial Regex OrdinaryWord();
 
-    /// <summary>One label of a stream or series, the first one with the name of its metric.</summary>
+    /// <summary>Matches one label of a stream or series. The match of the first label includes the metric's
+    /// name.</summary>
     [GeneratedRegex("""(?:(?<![\w:])[\w:]*\{|, ?)[\w.]+=\\?"[^"]*""")]
     private static partial Regex Label();
 }

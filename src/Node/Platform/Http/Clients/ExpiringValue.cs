@@ -1,10 +1,10 @@
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>What was fetched, and how long it may be used.</summary>
+/// <summary>A fetched value, and how long it may be used.</summary>
 internal sealed record Expiring<T>(T Value, TimeSpan Lasts);
 
-/// <summary>Fetches a token or a key when it is needed, keeps it while it lasts, then fetches it again.</summary>
-/// <remarks>Any thread; one fetch at a time.</remarks>
+/// <summary>Fetches a token or a key on demand, caches it until it expires, and then fetches it again.</summary>
+/// <remarks>Thread-safe. Only one fetch runs at a time.</remarks>
 internal sealed class ExpiringValue<T>(Func<CancellationToken, Task<Expiring<T>>> fetch, TimeProvider time)
     : IDisposable
 {
@@ -28,13 +28,14 @@ internal sealed class ExpiringValue<T>(Func<CancellationToken, Task<Expiring<T>>
         }
     }
 
-    /// <summary>It is worth nothing any more, although its time has not come.</summary>
+    /// <summary>Discards the cached value before it expires, as after the server has rejected it.</summary>
     public void Forget() => _kept = null;
 
     public void Dispose() => _gate.Dispose();
 
     private bool IsFresh(Kept kept) => time.GetElapsedTime(kept.Since) < kept.Fetched.Lasts;
 
-    /// <param name="Since">When it came (<see cref="TimeProvider.GetTimestamp"/>): the wall clock may be set.</param>
+    /// <param name="Since">When the value was fetched, from <see cref="TimeProvider.GetTimestamp"/>, because the wall
+    /// clock can be changed.</param>
     private sealed record Kept(Expiring<T> Fetched, long Since);
 }

@@ -2,8 +2,8 @@ using System.Security.Authentication;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Words for a failed request or handshake: what the exceptions say, innermost last. URLs with credentials
-/// are in none.</summary>
+/// <summary>Describes a failed request or handshake by joining the messages of its exceptions, innermost last. None of
+/// them contains a URL with credentials.</summary>
 internal static class FailureText
 {
     public static string Of(Exception fault)
@@ -12,7 +12,7 @@ internal static class FailureText
         var text = fault switch
         {
             ProxyException => fault.Message,
-            // "Resource temporarily unavailable" alone does not tell that a name server was asked.
+            // "Resource temporarily unavailable" alone does not show that a DNS lookup failed.
             HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } =>
                 $"the host name cannot be resolved: {fault.Message}",
             HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
@@ -30,7 +30,8 @@ internal static class FailureText
         return text;
     }
 
-    /// <summary>Adds the step that a request was waiting for, unless that was the response.</summary>
+    /// <summary>Appends to a timeout message the connection step that the request was waiting for. Adds nothing if it
+    /// was waiting for the response.</summary>
     public static string AddStep(string timedOut, OperationCanceledException cancelled) =>
         Find<UnconnectedException>(cancelled) is { } step ? $"{timedOut}: {step.Message}" : timedOut;
 

@@ -10,7 +10,7 @@ namespace Weir.Node.Platform.Http.Clients;
 internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider time, HttpMessageHandler inner)
     : DelegatingHandler(inner)
 {
-    /// <summary>With more servers, all are tried anew.</summary>
+    /// <summary>The limit on remembered servers. When it is reached, all choices are forgotten.</summary>
     private const int ServersMax = 4096;
 
     /// <summary>After this time, the first choice is tried again.</summary>
@@ -102,8 +102,9 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
         }
     }
 
-    /// <summary>A server that does not know a name presents another certificate, sends an alert or hangs up. Once it
-    /// has known the name, its failures must not divert data to another virtual host.</summary>
+    /// <summary>Whether a handshake may have failed because the server does not know the name: it then presents another
+    /// certificate, sends an alert or disconnects. Once the name has worked, failures must not divert data to another
+    /// virtual host.</summary>
     private static bool IsWrongName(HttpRequestException failure, Choice choice) =>
         choice == Choice.Untried && failure.HttpRequestError == HttpRequestError.SecureConnectionError
         && failure.InnerException is not (UntrustedCertificateException or ClientCertificateException);

@@ -7,7 +7,7 @@ namespace Weir.Node.Platform.Http.Clients;
 
 /// <summary>Explains a TLS connection that ends before its first byte. With TLS 1.3, the client's handshake is over
 /// before the server checks its certificate, so a rejection surfaces in whichever read or write comes next.</summary>
-/// <param name="own">Null if the client has no certificate.</param>
+/// <param name="own">The client's certificate; null if it has none.</param>
 internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? own, ConnectionAttempt attempt)
     : SequentialStream
 {
@@ -71,14 +71,16 @@ internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? o
     private IOException Explain(IOException? failure) =>
         attempt.Rejection = ClientCertificateException.FromAlert(failure, own) ?? attempt.Rejection ?? Guess(failure);
 
-    /// <summary>Some servers send no alert, and a reset can overtake one.</summary>
+    /// <summary>Guesses why the connection ended without an alert. Some servers send none, and a reset can overtake
+    /// one.</summary>
     private IOException Guess(IOException? failure)
     {
         if (failure?.GetBaseException() is CryptographicException) return failure;
         var text = "the server closed the connection after the TLS handshake, without a response: it may " + (
             own is null ? "require a client certificate"
             : $"have rejected our client certificate {CertificateText.Describe(own)}");
-        // An HTTP/2 server speaks first. Over HTTP/1.1, a server that fails at the request looks the same.
+        // An HTTP/2 server sends data first. With HTTP/1.1, a server that fails on the request looks the same as a
+        // rejection.
         return own is not null || _isHttp2 ? new ClientCertificateException(text) : new IOException(text);
     }
 }

@@ -3,11 +3,11 @@ using System.Net.Http.Headers;
 namespace Weir.Node.Platform.Http.Clients;
 
 /// <summary>Keeps line breaks out of headers. A value from <c>local.file</c> often ends in one, and the runtime would
-/// send it: the server then takes the other headers for the body.</summary>
+/// send it, so that the server would treat the remaining headers as the body.</summary>
 internal static class HeaderValues
 {
     /// <returns>The value without line breaks at its ends.</returns>
-    /// <exception cref="CredentialException">It has one in the middle.</exception>
+    /// <exception cref="CredentialException">The value has a line break in the middle.</exception>
     public static string Trim(string name, string value)
     {
         var trimmed = value.Trim('\r', '\n');
@@ -16,8 +16,8 @@ internal static class HeaderValues
             : trimmed;
     }
 
-    /// <summary>The same for all values of a request.</summary>
-    /// <exception cref="CredentialException">One has a line break in the middle.</exception>
+    /// <summary>Removes leading and trailing line breaks from all header values of a request.</summary>
+    /// <exception cref="CredentialException">A value has a line break in the middle.</exception>
     public static void Trim(HttpHeaders headers)
     {
         foreach (var (name, values) in headers.NonValidated.Where(header => header.Value.Any(HasLineBreak)).ToList())

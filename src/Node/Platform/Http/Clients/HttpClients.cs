@@ -6,21 +6,22 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Makes HTTP clients from a configuration's options.</summary>
+/// <summary>Creates HTTP clients from the options in a configuration.</summary>
 public static class HttpClients
 {
-    /// <summary>What Weir calls itself: <c>weir/0.1.0</c>.</summary>
+    /// <summary>Weir's user agent, such as <c>weir/0.1.0</c>.</summary>
     public static string UserAgent { get; } =
         "weir/" + typeof(HttpClients).Assembly.GetName().Version!.ToString(3);
 
-    /// <summary>Makes a client without a timeout: each caller states its own.</summary>
+    /// <summary>Creates a client without a timeout. Each caller applies its own.</summary>
     /// <exception cref="ComponentException">A certificate cannot be read.</exception>
     public static HttpClient Create(HttpClientOptions options, TimeProvider time) =>
         Create(options, time, pings: false);
 
     /// <inheritdoc cref="Create(HttpClientOptions, TimeProvider)"/>
-    /// <param name="pings">For answers that are followed for long: connections of HTTP/2 are pinged.</param>
-    /// <param name="tick">For a client that only follows logs: its connections are read at this tick.</param>
+    /// <param name="pings">Whether HTTP/2 connections are pinged, which is useful for long-running streamed
+    /// responses.</param>
+    /// <param name="tick">For a client that only follows logs: the tick at which its connections are read.</param>
     internal static HttpClient Create(
         HttpClientOptions options, TimeProvider time, bool pings, ReadTick? tick = null) =>
         new(CreateHandler(options, time, pings, tick))

@@ -35,8 +35,8 @@ internal static class HttpTunnel
             text.Append(name).Append(": ").Append(HeaderValues.Trim(name, value)).Append("\r\n");
     }
 
-    /// <param name="stream">Leads to the target afterwards.</param>
-    /// <exception cref="ProxyException">The proxy refused.</exception>
+    /// <param name="stream">The connection to the proxy. Afterwards, it is a tunnel to the target.</param>
+    /// <exception cref="ProxyException">The proxy rejected the request.</exception>
     public static async Task OpenAsync(Stream stream, Uri proxy, byte[] request, CancellationToken cancel)
     {
         await stream.WriteAsync(request, cancel);
@@ -61,7 +61,7 @@ internal static class HttpTunnel
         header.StartsWith("Proxy-Authenticate:", StringComparison.OrdinalIgnoreCase)
         && ChallengeSchemes.Any(scheme => header.Contains(scheme, StringComparison.OrdinalIgnoreCase));
 
-    /// <returns>"" if the head is incomplete.</returns>
+    /// <returns>The status line and headers; "" if they are incomplete.</returns>
     private static async Task<string> ReadHeadAsync(Stream stream, CancellationToken cancel)
     {
         var head = new List<byte>();

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>A client that is kept as long as its options are the same.</summary>
+/// <summary>Caches an HTTP client, and replaces it when its options change.</summary>
 internal sealed class KeptHttpClient(TimeProvider time) : IDisposable
 {
     private HttpClientOptions? _options;

@@ -1,26 +1,28 @@
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>How a path of a Loki server is asked.</summary>
+/// <summary>The settings for requests to one path of a Loki server.</summary>
 public sealed record LokiServerOptions
 {
-    /// <summary>Used as it is; a user and password in it become basic authentication.</summary>
+    /// <summary>The URL, which is used unchanged. A user and password in it become basic authentication.</summary>
     public required Uri Url { get; init; }
 
-    /// <summary>From the first byte sent to the last byte of the answer, connecting included. Default 10 s.</summary>
+    /// <summary>The timeout for the whole request, from connecting to the last byte of the response. Default 10
+    /// s.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>What a body says of its compression; "" where nobody asks.</summary>
+    /// <summary>The <c>Content-Encoding</c> header of a body; "" to omit it.</summary>
     public string ContentEncoding { get; init; } = "";
 
-    /// <summary>Of a body that is pushed.</summary>
+    /// <summary>The <c>Content-Type</c> header of a pushed body.</summary>
     public string ContentType { get; init; } = "application/x-protobuf";
 
-    /// <summary>A header without which an answer accepts nothing, whatever its status says; "" for none.</summary>
+    /// <summary>A header that a response must have to count as an acceptance, whatever its status; "" if none is
+    /// required.</summary>
     public string ReceiptHeader { get; init; } = "";
 
-    /// <summary>Sent with each request, unless Weir sets the header itself.</summary>
+    /// <summary>Headers that are sent with each request, unless Weir sets the same header itself.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The headers that carry the tenant; empty: <c>X-Scope-OrgID</c> does.</summary>
+    /// <summary>The headers that carry the tenant. If the list is empty, <c>X-Scope-OrgID</c> is used.</summary>
     internal IReadOnlyList<string> TenantHeaders { get; init; } = [];
 }

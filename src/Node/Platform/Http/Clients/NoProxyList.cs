@@ -3,16 +3,16 @@ using System.Net;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Which servers are reached without the proxy, as curl and Go read <c>no_proxy</c>.</summary>
-/// <remarks>Parts: <c>*</c>, an address, a CIDR range, a domain (with what is below it), <c>.domain</c> (only what is
-/// below it); each but a range may end in <c>:port</c>.</remarks>
+/// <summary>The servers that are reached without the proxy, parsed from <c>no_proxy</c> as curl and Go do.</summary>
+/// <remarks>An entry is <c>*</c>, an address, a CIDR range, a domain (with its subdomains), or <c>.domain</c> (only its
+/// subdomains). Any entry except a range may end in <c>:port</c>.</remarks>
 public sealed class NoProxyList
 {
     private readonly List<(string Host, int Port, bool BelowOnly)> _hosts = [];
     private readonly List<IPNetwork> _networks = [];
     private readonly bool _all;
 
-    /// <param name="text">Parts separated by commas; what cannot be read as one matches nothing.</param>
+    /// <param name="text">Comma-separated entries. An invalid entry matches nothing.</param>
     public NoProxyList(string text)
     {
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))

@@ -4,7 +4,7 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Tokens of OAuth 2.0's client credentials grant.</summary>
+/// <summary>Gets tokens with the OAuth 2.0 client credentials grant.</summary>
 internal sealed class OAuth2Credentials : TokenCredentials
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);

@@ -1,6 +1,6 @@
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>A response to CONNECT after which another way through the proxy may work.</summary>
+/// <summary>The ways in which a proxy can reject CONNECT, after which another way through the proxy may work.</summary>
 internal enum TunnelRefusal
 {
     None,
@@ -11,12 +11,12 @@ internal enum TunnelRefusal
 }
 
 /// <summary>A proxy cannot be reached, or has not opened a tunnel to the server.</summary>
-/// <param name="proxy">Without credentials.</param>
+/// <param name="proxy">The proxy's URL without credentials.</param>
 internal sealed class ProxyException(Uri proxy, Exception cause) : HttpRequestException(
     HttpRequestError.ProxyTunnelError,
     $"cannot connect through the proxy {proxy.Authority}: {FailureText.Of(cause)}", cause)
 {
-    /// <summary>Its host and port.</summary>
+    /// <summary>The proxy's host and port.</summary>
     public string Proxy { get; } = proxy.Authority;
 
     public TunnelRefusal Refusal { get; init; }

@@ -3,7 +3,8 @@ using System.Net;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>A body in pieces, written to the connection without joining them.</summary>
+/// <summary>A request body that consists of several pieces, which are written to the connection without being
+/// joined.</summary>
 internal sealed class PushContent : HttpContent
 {
     private readonly Func<bool>? _mayLeave;
@@ -12,9 +13,9 @@ internal sealed class PushContent : HttpContent
     private int _begun;
     private int _writing;
 
-    /// <param name="options">Say what it is and how it is compressed.</param>
-    /// <param name="mayLeave">Asked when the body is to be written; where it may not, the request fails. Null: it
-    /// may.</param>
+    /// <param name="options">The options that supply the content type and encoding.</param>
+    /// <param name="mayLeave">Called just before the body is written. If it returns false, the request fails. Null
+    /// always allows the write.</param>
     public PushContent(
         IReadOnlyList<ReadOnlyMemory<byte>> pieces, LokiServerOptions options, Func<bool>? mayLeave = null)
     {
@@ -27,7 +28,8 @@ internal sealed class PushContent : HttpContent
 
     public IReadOnlyList<ReadOnlyMemory<byte>> Pieces { get; }
 
-    /// <summary>Memory of the shared pool that the pieces are in. It is given back with this.</summary>
+    /// <summary>The array from the shared pool that holds the pieces. It is returned when this content is
+    /// disposed.</summary>
     public byte[]? Rented
     {
         init => _rented = value;
@@ -58,7 +60,8 @@ internal sealed class PushContent : HttpContent
 
     protected override void Dispose(bool disposing)
     {
-        // Over HTTP/2 the answer may come before the body has left. Then its memory is not used again.
+        // With HTTP/2, the response can arrive while the body is still being written. Its memory is then not returned
+        // to the pool.
         if (Volatile.Read(ref _writing) == 0 && Interlocked.Exchange(ref _rented, null) is { } rented)
             ArrayPool<byte>.Shared.Return(rented);
         base.Dispose(disposing);

@@ -2,18 +2,16 @@ using System.Net;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>
-/// Follows redirects that keep the method. A POST answered 301, 302 or 303 would become a GET of some login page,
-/// whose 200
-/// would look like an acknowledgement: such an answer is returned as it is.
-/// </summary>
+/// <summary>Follows redirects that keep the request's method. A 301, 302 or 303 response to a POST is returned
+/// unchanged: following it would GET some login page, whose 200 would look like an acknowledgement.</summary>
 internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     private const int RedirectsMax = 10;
 
     private static readonly HttpRequestOptionsKey<bool> LeftOriginKey = new("weir.left_origin");
 
-    /// <summary>Whether a redirect led away from the configured server: it must not see credentials.</summary>
+    /// <summary>Whether a redirect has led away from the configured server, so that credentials must not be
+    /// sent.</summary>
     public static bool LeftOrigin(HttpRequestMessage request) =>
         request.Options.TryGetValue(LeftOriginKey, out var left) && left;
 
@@ -49,7 +47,8 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
         return downgrade || target.Scheme is not ("http" or "https") ? null : target;
     }
 
-    /// <summary>The same host and port; or the same host, which asks for TLS and so has another port.</summary>
+    /// <summary>Whether a redirect stays on the same host and port, or only upgrades the same host to HTTPS on any
+    /// port.</summary>
     public static bool IsSameServer(Uri origin, Uri target) =>
         origin.IdnHost.Equals(target.IdnHost, StringComparison.OrdinalIgnoreCase)
         && (origin.Scheme == target.Scheme ? origin.Port == target.Port : target.Scheme == Uri.UriSchemeHttps);

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>A component that keeps current what a server answers.</summary>
+/// <summary>A component that polls a server, and keeps the latest response.</summary>
 public abstract class RemoteComponent<TOptions>(IComponentHost host) : PolledComponent<TOptions>(host)
     where TOptions : class
 {
@@ -17,11 +17,11 @@ public abstract class RemoteComponent<TOptions>(IComponentHost host) : PolledCom
         return base.DisposeAsync();
     }
 
-    /// <summary>What to ask, and how often.</summary>
+    /// <summary>Returns the request to make, and how often to make it.</summary>
     protected abstract RemoteOptions RequestOf(TOptions options);
 
-    /// <summary>The server has answered. Never called twice at once.</summary>
-    /// <exception cref="ComponentException">The answer cannot be used; nothing changed.</exception>
+    /// <summary>Processes a response of the server. Never called concurrently.</summary>
+    /// <exception cref="ComponentException">The response cannot be used. Nothing has changed.</exception>
     protected abstract void Take(TOptions options, string answer);
 
     private protected override FaultKind FailureKind => DiscoveryFaults.RequestFailed;

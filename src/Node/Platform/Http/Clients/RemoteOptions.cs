@@ -4,7 +4,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>A text that a server gives, asked for again and again.</summary>
+/// <summary>The options for polling a text from a server.</summary>
 public sealed record RemoteOptions : IValidated
 {
     /// <summary>URL to poll.</summary>

@@ -8,19 +8,20 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Asks a server for a text.</summary>
+/// <summary>Fetches a text from an HTTP server.</summary>
 internal sealed class RemoteText(TimeProvider time) : IDisposable
 {
     private readonly KeptHttpClient _client = new(time);
 
-    /// <param name="accepts">The media type that the answer must have; null for any.</param>
-    /// <returns>The whole body of a 200.</returns>
-    /// <exception cref="ComponentException">Anything else; says what, without credentials.</exception>
+    /// <param name="accepts">The media type that the response must have; null for any.</param>
+    /// <returns>The whole body of a 200 response.</returns>
+    /// <exception cref="ComponentException">The request failed, or got another response. The message says why, without
+    /// credentials.</exception>
     public async ValueTask<string> AskAsync(RemoteOptions options, string? accepts, CancellationToken cancel) =>
         (await AskAsync(options, accepts, "", cancel)).Text!;
 
-    /// <param name="tag">The tag of the text that is known; "" for none.</param>
-    /// <returns>The whole body of a 200 and its tag; no text where it has not changed.</returns>
+    /// <param name="tag">The ETag of the text that the caller already has; "" for none.</param>
+    /// <returns>The whole body of a 200 response, and its ETag. The text is null if it has not changed.</returns>
     /// <inheritdoc cref="AskAsync(RemoteOptions, string?, CancellationToken)"/>
     public ValueTask<(string? Text, string Tag)> AskAgainAsync(
         RemoteOptions options, string tag, CancellationToken cancel) => AskAsync(options, null, tag, cancel);
@@ -73,7 +74,7 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
         foreach (var (name, secret) in options.Headers)
         {
             var value = secret.Reveal();
-            // What speaks of the body belongs to it.
+            // The runtime rejects content headers on the request, so those are set on the body.
             if (request.Headers.TryAddWithoutValidation(name, value)) continue;
             request.Content?.Headers.Remove(name);
             request.Content?.Headers.TryAddWithoutValidation(name, value);

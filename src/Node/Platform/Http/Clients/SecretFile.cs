@@ -3,10 +3,11 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>A secret could not be had: nothing was sent.</summary>
+/// <summary>Credentials could not be obtained, so the request was not sent.</summary>
 public sealed class CredentialException(string message) : HttpRequestException(message);
 
-/// <summary>A secret from the configuration, or from a file that is read anew each time, since it may rotate.</summary>
+/// <summary>A secret from the configuration, or from a file that is read at each use, because the secret may be
+/// rotated.</summary>
 internal sealed class SecretFile(string argument, Secret? inline, string path)
 {
     /// <exception cref="CredentialException">The file cannot be read, or is not text.</exception>

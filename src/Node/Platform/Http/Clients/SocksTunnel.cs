@@ -4,21 +4,21 @@ using System.Text;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Asks a proxy of SOCKS 5 for a connection (RFC 1928), with a password where it wants one (RFC 1929).
-/// </summary>
+/// <summary>Opens a connection through a SOCKS 5 proxy (RFC 1928), with a password if the proxy requires one (RFC
+/// 1929).</summary>
 internal static class SocksTunnel
 {
     public const string Scheme = "socks5";
 
-    /// <summary>Where the URL names none.</summary>
+    /// <summary>The default port, for a proxy URL without one.</summary>
     public const int Port = 1080;
 
     private const byte Version = 5, PasswordVersion = 1, Connect = 1, Success = 0;
     private const byte Anonymous = 0, ByPassword = 2;
     private const byte IPv4 = 1, Name = 3, IPv6 = 4;
 
-    /// <param name="proxy">Leads to the target afterwards.</param>
-    /// <exception cref="HttpRequestException">The proxy refused.</exception>
+    /// <param name="proxy">The connection to the proxy. Afterwards, it is a tunnel to the target.</param>
+    /// <exception cref="HttpRequestException">The proxy rejected the credentials or the request.</exception>
     public static async Task OpenAsync(
         Stream proxy, DnsEndPoint target, NetworkCredential? user, CancellationToken cancel)
     {

@@ -8,7 +8,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Learns which certificates a server has.</summary>
+/// <summary>Receives the certificates that a server presents in a handshake.</summary>
 internal interface IHandshakeObserver
 {
     /// <summary>Called before the verification.</summary>
@@ -17,7 +17,8 @@ internal interface IHandshakeObserver
     void NoteVerified(DateTime chainExpiry);
 }
 
-/// <summary>Certificates and trust of one client or listener, as they were when this was made.</summary>
+/// <summary>The certificates and trusted CAs of one client or listener, as loaded when this object was
+/// created.</summary>
 internal sealed class TlsMaterial
 {
     private static readonly CertificateTrust SystemTrust = new(anchors: null, CertificateTrust.ServerPurpose);
@@ -37,7 +38,7 @@ internal sealed class TlsMaterial
         if (options.CaPem.Length > 0 || options.CaFile.Length > 0) _authorities = Load(ReadAuthorities, options.CaFile);
     }
 
-    /// <summary>For one probe, which shares the certificates of its module.</summary>
+    /// <summary>Creates the material for one probe, which shares the certificates of its blackbox module.</summary>
     public TlsMaterial(TlsMaterial module, IHandshakeObserver probe)
     {
         _options = module._options;
@@ -48,7 +49,8 @@ internal sealed class TlsMaterial
 
     public X509Certificate2? OwnCertificate => _own?.TargetCertificate;
 
-    /// <summary>Tells when it is time for new material. Call it before the first one is made.</summary>
+    /// <summary>Returns a watcher that detects when the files change. Call this before the material is first
+    /// loaded.</summary>
     public static WatchedFiles Watch(TlsOptions options) =>
         new(options.CaFile, options.CertificateFile, options.KeyFile);
 
@@ -61,11 +63,12 @@ internal sealed class TlsMaterial
         CertificateChainPolicy = SystemTrust.CreatePolicy(),
         AllowTlsResume = _probe is null, // a resumed session would hide a renewed certificate
         ClientCertificateContext = _own,
-        // For the broker's client library, which takes a certificate and no chain.
+        // For the RabbitMQ client library, which accepts a certificate but no chain.
         LocalCertificateSelectionCallback = _own is null ? null : (_, _, _, _, _) => _own.TargetCertificate,
     };
 
-    /// <summary>For an HTTPS proxy. Its certificate may come from the endpoint's CA or from the system's.</summary>
+    /// <summary>Creates the options for the handshake with an HTTPS proxy, whose certificate may come from the
+    /// endpoint's CA or from the system's.</summary>
     public SslClientAuthenticationOptions ToProxyOptions(string host)
     {
         var options = ToClientOptions();
@@ -76,7 +79,8 @@ internal sealed class TlsMaterial
         return options;
     }
 
-    /// <summary>For a listener: its certificate and, with authorities, the proof of clients.</summary>
+    /// <summary>Creates the options for a listener: its certificate and, if CAs are configured, the verification of
+    /// client certificates.</summary>
     public SslServerAuthenticationOptions ToServerOptions()
     {
         var trust = new CertificateTrust(_authorities, CertificateTrust.ClientPurpose);
@@ -85,7 +89,7 @@ internal sealed class TlsMaterial
             EnabledSslProtocols = Protocols(_options.VersionMin),
             ServerCertificateContext = _own,
             ClientCertificateRequired = _authorities is not null,
-            AllowTlsResume = _authorities is null, // a resumed session has forgotten the client's intermediates
+            AllowTlsResume = _authorities is null, // a resumed session lacks the client's intermediates
             CertificateChainPolicy = trust.CreatePolicy(),
             RemoteCertificateValidationCallback = _authorities is null ? null : (_, certificate, chain, _) =>
                 trust.FindClientProblem(certificate, chain) is { } problem
@@ -93,8 +97,10 @@ internal sealed class TlsMaterial
         };
     }
 
-    /// <param name="errors">Of the name, and of the runtime's chain to the system's roots.</param>
-    /// <exception cref="AuthenticationException">Says why it is rejected, which a false would not.</exception>
+    /// <param name="errors">The errors that the runtime found in the name, and in its chain to the system's
+    /// roots.</param>
+    /// <exception cref="AuthenticationException">The certificate is rejected. An exception carries the reason, which
+    /// returning false would not.</exception>
     private bool VerifyServer(
         object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool trustsSystemToo,
         IHandshakeObserver? observer)
@@ -128,7 +134,7 @@ internal sealed class TlsMaterial
         return true;
     }
 
-    /// <param name="files">Named where their contents are of no use.</param>
+    /// <param name="files">The files that the error message names if their contents are unusable.</param>
     private static T Load<T>(Func<T> read, params string[] files)
     {
         try
@@ -164,7 +170,7 @@ internal sealed class TlsMaterial
     private static SslProtocols Protocols(TlsVersion least)
     {
         const SslProtocols modern = SslProtocols.Tls12 | SslProtocols.Tls13;
-#pragma warning disable SYSLIB0039, CA5397 // the operator asks for an old server
+#pragma warning disable SYSLIB0039, CA5397 // the operator configured an old TLS version
         return least switch
         {
             TlsVersion.Tls10 => SslProtocols.Tls | SslProtocols.Tls11 | modern,

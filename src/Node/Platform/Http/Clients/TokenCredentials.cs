@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Tokens that a server gives, kept until shortly before they expire.</summary>
+/// <summary>Credentials that are bearer tokens from a token server, cached until shortly before they expire.</summary>
 internal abstract class TokenCredentials : Credentials
 {
-    /// <summary>A token is fetched anew this long before it expires, so that it does not expire on its way.</summary>
+    /// <summary>A token is renewed this long before it expires, so that it does not expire in transit.</summary>
     public static readonly TimeSpan ExpiryMargin = TimeSpan.FromSeconds(10);
 
     private const int AnswerBytesMax = 1 << 20;
@@ -14,8 +14,8 @@ internal abstract class TokenCredentials : Credentials
     private readonly string _name;
     private readonly ExpiringValue<AuthenticationHeaderValue> _header;
 
-    /// <param name="name">Of the block, for errors.</param>
-    /// <param name="http">Asks for tokens, and is disposed with this.</param>
+    /// <param name="name">The name of the configuration block, for error messages.</param>
+    /// <param name="http">The client that requests tokens. It is disposed with this object.</param>
     protected TokenCredentials(string name, HttpClient http, TimeProvider time)
     {
         _name = name;
@@ -34,7 +34,7 @@ internal abstract class TokenCredentials : Credentials
 
     public override void Refused() => _header.Forget();
 
-    /// <exception cref="CredentialException">There is none.</exception>
+    /// <exception cref="CredentialException">No token could be obtained.</exception>
     protected abstract Task<Expiring<AuthenticationHeaderValue>> FetchAsync(CancellationToken cancel);
 
     protected override void Dispose(bool disposing)
@@ -44,8 +44,8 @@ internal abstract class TokenCredentials : Credentials
         base.Dispose(disposing);
     }
 
-    /// <summary>Reads the answer of a token server.</summary>
-    /// <exception cref="CredentialException">It has no token.</exception>
+    /// <summary>Parses the response of a token server.</summary>
+    /// <exception cref="CredentialException">The response contains no token.</exception>
     protected async Task<Expiring<AuthenticationHeaderValue>> ReadAsync(
         HttpResponseMessage answer, CancellationToken cancel)
     {
@@ -66,8 +66,8 @@ internal abstract class TokenCredentials : Credentials
             if (fields.ValueKind != JsonValueKind.Object
                 || !fields.TryGetProperty("access_token", out var text) || text.ValueKind != JsonValueKind.String
                 || text.GetString() is not { Length: > 0 } token
-                || token.AsSpan().ContainsAny('\r', '\n', '\0')) return null; // no header can carry it
-            // Without a lifetime a token is kept until the server refuses it, as Go's client does.
+                || token.AsSpan().ContainsAny('\r', '\n', '\0')) return null; // not valid in a header
+            // A token without a lifetime is kept until the server rejects it, as in Go's client.
             var seconds = fields.TryGetProperty("expires_in", out var lifetime) ? SecondsOf(lifetime) : 0;
             var lasts = seconds > 0 ? TimeSpan.FromSeconds(seconds) - Margin : TimeSpan.MaxValue;
             return new(new AuthenticationHeaderValue("Bearer", token), lasts);

@@ -22,7 +22,7 @@ internal interface IConnector
     Task<Stream> ConnectAsync(DnsEndPoint target, IPAddress[] addresses, CancellationToken cancel);
 
     /// <summary>The connection is ready for requests.</summary>
-    /// <param name="secure">Null without TLS.</param>
+    /// <param name="secure">The TLS stream; null without TLS.</param>
     void NoteReady(SslStream? secure)
     {
     }
@@ -32,8 +32,8 @@ internal interface IConnector
 /// its step. All configured HTTP and gRPC clients use it, and so do probes.</summary>
 internal sealed class Transport : HttpMessageHandler
 {
-    /// <summary>Set on a request that got a 400, which is how nginx rejects a client certificate: its description.
-    /// </summary>
+    /// <summary>A description of the client certificate, set on a request that got a 400, which is how nginx rejects
+    /// such a certificate.</summary>
     public static readonly HttpRequestOptionsKey<string> ClientCertificate = new("weir.client_certificate");
 
     /// <summary>Set on a request that got a 403 through a proxy without a tunnel: the proxy's host and port.</summary>
@@ -48,7 +48,8 @@ internal sealed class Transport : HttpMessageHandler
     private readonly Lazy<HttpMessageInvoker> _plain;
     private readonly Lazy<HttpMessageInvoker> _secure;
 
-    /// <summary>Lets the runtime talk to the proxy: for requests without a tunnel, SOCKS 4, Digest and NTLM.</summary>
+    /// <summary>The pool in which the runtime handles the proxy itself: for requests without a tunnel, SOCKS 4, Digest
+    /// and NTLM.</summary>
     private readonly Lazy<HttpMessageInvoker> _proxied;
 
     private volatile bool _isChallenged;
@@ -133,7 +134,7 @@ internal sealed class Transport : HttpMessageHandler
         var error = failure.HttpRequestError;
         if (proxy is not null && (error == HttpRequestError.ProxyTunnelError || attempt.Step == ConnectionStep.Proxy))
             return new ProxyException(proxy, failure);
-        // The runtime calls a handshake that fails in its callback a connection error.
+        // The runtime reports a handshake that fails inside the connect callback as a connection error.
         if (error == HttpRequestError.ConnectionError && attempt.Step == ConnectionStep.Handshake)
             error = HttpRequestError.SecureConnectionError;
         // After a rejection, the runtime may only report that it has disposed of the connection.
@@ -181,7 +182,8 @@ internal sealed class Transport : HttpMessageHandler
 
         if (!IsSecure(request)) return stream;
         attempt.Step = ConnectionStep.Handshake;
-        // The runtime does the handshake, unless it gets an SslStream. That to a proxy must not pass for the server's.
+        // The runtime does the handshake unless it gets an SslStream, so the TLS stream to a proxy must not be returned
+        // as if it were the server's.
         if (!HasOtherName(request, attempt) && stream is not SslStream) return stream;
         var tls = _tls.ToClientOptions();
         tls.TargetHost = attempt.ServerName.Length > 0 ? attempt.ServerName : GetDefaultName(request);

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>The user and password that a URL holds.</summary>
+/// <summary>Handles the user and password that are embedded in a URL.</summary>
 internal static class UserInfo
 {
     public static NetworkCredential? Of(Uri url)
@@ -27,7 +27,7 @@ internal static class UserInfo
         };
     }
 
-    /// <summary>The URL as it may be shown.</summary>
+    /// <summary>Returns the URL without its user and password.</summary>
     public static Uri Without(Uri url) =>
         url.UserInfo.Length == 0 ? url : new UriBuilder(url) { UserName = "", Password = "" }.Uri;
 }

@@ -8,18 +8,17 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Who may ask the admin listener, and how much. Credentials follow a reload; TLS is fixed when the listener
-/// starts.</summary>
-/// <remarks>
-/// The <c>http</c> block's user name and password decide where they are configured; the token counts there too. Without
-/// them everything but the probes and the files of the page needs the token, as soon as there is one or the address is
-/// not loopback. Pages of others get nothing: <see cref="AllowedHosts"/> and <see cref="RequestOrigin"/> say why. They
-/// do not know the token, so what carries it passes.
-/// </remarks>
+/// <summary>Authenticates and rate-limits the requests to the admin listener. A reload updates the credentials, but TLS
+/// is fixed when the listener starts.</summary>
+/// <remarks>If the <c>http</c> block has a user name and password, they protect the configured paths, and the token is
+/// accepted there too. Otherwise, once a token is set or the address is not loopback, everything except the health
+/// probes and the web UI's files needs the token. Requests from foreign web pages are rejected: see
+/// <see cref="AllowedHosts"/> and <see cref="RequestOrigin"/>. Such pages do not know the token, so a request that
+/// carries it skips those checks.</remarks>
 /// <param name="isPublic">The address is not loopback.</param>
 public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool isPublic, TimeProvider time)
 {
-    /// <summary>Said where <see cref="IsShut"/>.</summary>
+    /// <summary>The explanation that callers get while <see cref="IsShut"/> is true.</summary>
     public static readonly string ShutText =
         "this node listens on a public address and has no token, so it answers little but probes: " + (OwnPod.Exists
             ? $"run commands in its pod with kubectl exec, or set {AdminToken.Variable} from a Secret"
@@ -35,7 +34,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     private const string MetricsHint =
         "; --server.http.metrics-public opens /metrics to everybody who reaches this address";
 
-    /// <summary>Bytes of a request's body to the API; the store's push takes more.</summary>
+    /// <summary>The size limit for the body of an API request, in bytes. A push to the store may be larger.</summary>
     private const long ApiBodyMax = 1 << 20;
 
     private const string ApiPrefix = "/api/";
@@ -50,7 +49,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     private volatile HttpBlockOptions _options = options;
     private long _unlogged;
 
-    /// <summary>Who listens on loopback, and has no token.</summary>
+    /// <summary>Creates the access rules for a listener on loopback without a token.</summary>
     public AdminAccess(HttpBlockOptions options)
         : this(options, AdminToken.None(), isPublic: false, TimeProvider.System)
     {
@@ -66,10 +65,10 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>Everybody who reaches the listener may read <c>/metrics</c>.</summary>
     public bool MetricsArePublic { get; init; }
 
-    /// <summary>Likewise Promtail's <c>/targets</c>.</summary>
+    /// <summary>Everybody who reaches the listener may read Promtail's <c>/targets</c>.</summary>
     public bool TargetsArePublic { get; init; }
 
-    /// <summary>Counts what is refused.</summary>
+    /// <summary>The registry in which rejected requests are counted.</summary>
     public MetricRegistry Metrics { get; init; } = new();
 
     /// <summary>Receives rejected requests, rate-limited.</summary>
@@ -79,7 +78,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// Alloy's Helm chart sends it.</summary>
     internal bool AllowsSidecarReload { get; init; }
 
-    /// <summary>It is valid only while the node <see cref="IsShut"/>.</summary>
+    /// <summary>The generated token for the web UI. It is accepted only while <see cref="IsShut"/> is true.</summary>
     internal StoredToken? StoredToken { get; init; }
 
     /// <summary>Says how to get access while the node <see cref="IsShut"/>.</summary>
@@ -96,22 +95,24 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
 
     public bool NeedsToken => isPublic || token.IsSet;
 
-    /// <summary>What the node's own requests to itself carry; null where they need nothing.</summary>
+    /// <summary>The token for the node's requests to itself; null if they need none.</summary>
     public string? OwnToken => NeedsToken ? token.Own : null;
 
-    /// <summary>The same token, for root's commands. It also passes a password of the <c>http</c> block.</summary>
+    /// <summary>The node's own token, which commands run by root use. It is also accepted in place of the <c>http</c>
+    /// block's password.</summary>
     internal string LocalToken => token.Own;
 
-    /// <summary>Nobody can ask anything but the probes: an operator has to set a token.</summary>
+    /// <summary>Whether the node listens on a public address without a token or password, and so rejects most requests
+    /// until an operator sets a token.</summary>
     public bool IsShut => isPublic && !token.IsSet && _options.Auth?.Basic is null;
 
     public HttpsConnectionAdapterOptions Tls() => AdminTls.Load(_tls!, Log);
 
-    /// <summary>Whether the listener would have to start again to do as the block says.</summary>
+    /// <summary>Whether applying the changed block would need a restart of the listener.</summary>
     public bool NeedsRestartFor(HttpBlockOptions changed) =>
         HasListener && !OptionEquality.AreEqual(_tls, changed.Tls);
 
-    /// <summary>False in trials.</summary>
+    /// <summary>Whether the admin listener exists. False in trial runs.</summary>
     internal bool HasListener { get; set; }
 
     /// <summary>The addresses that the listener has bound.</summary>
@@ -120,7 +121,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     public void Apply(HttpBlockOptions options) => _options = options;
 
     /// <summary>Reads the token's file again.</summary>
-    /// <param name="refused">Why it cannot be taken: the former one stays.</param>
+    /// <param name="refused">Why the file cannot be used, in which case the former token stays valid.</param>
     public bool TryReload(out string refused)
     {
         refused = "";
@@ -136,7 +137,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         }
     }
 
-    /// <summary>Lets a request through, or answers 401, 403 or 429.</summary>
+    /// <summary>Passes a request on, or responds with 401, 403 or 429.</summary>
     public Task CheckAsync(HttpContext context, RequestDelegate next)
     {
         var request = context.Request;
@@ -148,7 +149,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         if (caller == Caller.Unknown && !acceptsAnyHost
             && !Hosts.Contains(request.Host, context.Connection.LocalIpAddress))
         {
-            // A probe comes by whatever name its supervisor or proxy has for the node.
+            // A health probe uses whatever host name its supervisor or proxy has for the node.
             if (IsProbe(request.Path))
                 return AnswerWithStatusAloneAsync(context, next, "use the node's address to see details");
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "host",
@@ -199,7 +200,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
             _ => "cross-origin request",
         };
 
-    /// <summary>The text may name files and endpoints, and a web page may be who asks.</summary>
+    /// <summary>Runs a request, but replaces its response text, which may name files and endpoints, because a foreign
+    /// web page may have sent the request.</summary>
     private static async Task AnswerWithStatusAloneAsync(HttpContext context, RequestDelegate next, string substitute)
     {
         var body = context.Response.Body;
@@ -209,7 +211,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         context.Response.Body = body;
         var isFixedText = context.Response.StatusCode == StatusCodes.Status200OK
             && !context.Request.Path.Equals(ProbePaths.Healthy, StringComparison.OrdinalIgnoreCase);
-        if (isFixedText) await body.WriteAsync(held.ToArray()); // some probes compare it
+        if (isFixedText) await body.WriteAsync(held.ToArray()); // some probes compare the text
         else await AdminServer.TextAsync(context, context.Response.StatusCode, substitute);
     }
 
@@ -230,8 +232,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
             ? NeedsPassword(auth.Filter, path) : NeedsToken && !IsProbe(path) && !PagePaths.Contains(path);
     }
 
-    /// <summary>Whether whoever reaches a public address may ask for it, by any name: it shows nothing that is
-    /// secret.</summary>
+    /// <summary>Whether anyone who reaches a public address may request the path, under any host name, because it shows
+    /// nothing secret.</summary>
     private bool IsOpen(PathString path) => IsProbe(path) || IsShared(path);
 
     private bool IsShared(PathString path) => (MetricsArePublic && IsMetrics(path))
@@ -263,7 +265,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         return _refusals.TryTake() ? AdminServer.TextAsync(context, status, text) : TooManyAsync(context);
     }
 
-    /// <summary>Omits the query and the headers, which can contain secrets.</summary>
+    /// <summary>Logs a rejected request without its query and headers, which can contain secrets.</summary>
     private void LogRejection(HttpContext context, int status, string reason)
     {
         var request = $"{context.Request.Method} {context.Request.Path.ToUriComponent()}";
@@ -293,7 +295,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     private static bool NeedsPassword(HttpFilterOptions filter, PathString path)
     {
         if (filter.Paths.Count == 0) return true;
-        // Routes are found whatever the case of their letters: a prefix must not be got around that way.
+        // Routing ignores case, so this check must too, or a different case would bypass the password.
         var named = filter.Paths.Any(prefix =>
             path.Value?.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) == true);
         return named == filter.AuthenticateMatchingPaths;

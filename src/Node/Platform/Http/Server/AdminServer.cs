@@ -17,12 +17,13 @@ public interface IAdminRoutes
     void Map(IEndpointRouteBuilder routes);
 }
 
-/// <summary>The node's HTTP listener: health, metrics, the API and, where it is on, the embedded store.</summary>
+/// <summary>The node's HTTP listener, which serves health probes, metrics, the API and, if enabled, the embedded
+/// store.</summary>
 /// <remarks>Binds to loopback unless told otherwise. TLS and basic authentication follow the <c>http</c>
 /// block.</remarks>
 public sealed class AdminServer : IAsyncDisposable
 {
-    /// <summary>Largest request body: what Loki takes in one push.</summary>
+    /// <summary>The largest request body, which is what Loki accepts in one push.</summary>
     private const long BodyMax = 100L * 1024 * 1024;
 
     private const int ConnectionsMax = 1024;
@@ -33,7 +34,7 @@ public sealed class AdminServer : IAsyncDisposable
     private readonly AdminAccess _access;
     private readonly IPEndPoint _address;
 
-    /// <param name="lineMax">Bytes of a request's first line.</param>
+    /// <param name="lineMax">The size limit of the request line, in bytes.</param>
     public AdminServer(IPEndPoint address, AdminAccess access, int lineMax = 8 * 1024)
     {
         access.HasListener = true;
@@ -63,17 +64,17 @@ public sealed class AdminServer : IAsyncDisposable
         (_application, _access) = (builder.Build(), access);
     }
 
-    /// <summary>Where it listens, with the port that the system chose when 0 was asked for.</summary>
+    /// <summary>The address of the listener, with the port that the system chose if port 0 was requested.</summary>
     public Uri Address => new(_application.Urls.First());
 
     /// <summary>All routes are also served under this path, for a proxy that does not strip it.</summary>
     internal string PathPrefix { get; init; } = "";
 
-    /// <exception cref="IOException">The address is taken or not of this host.</exception>
+    /// <exception cref="IOException">The address is in use, or does not belong to this host.</exception>
     public Task StartAsync(IEnumerable<IAdminRoutes> parts, CancellationToken cancel) =>
         StartAsync(parts, front: null, cancel);
 
-    /// <param name="front">Gets each request before the node's own credentials are asked for.</param>
+    /// <param name="front">Middleware that sees each request before the node's own credentials are checked.</param>
     internal async Task StartAsync(
         IEnumerable<IAdminRoutes> parts, Func<HttpContext, RequestDelegate, Task>? front, CancellationToken cancel)
     {
@@ -112,7 +113,8 @@ public sealed class AdminServer : IAsyncDisposable
         HandedSockets.OfProcess.Resume(_address);
     }
 
-    /// <summary>A prefix such as <c>/loki</c> would hide routes at the root, and with them stop delivery.</summary>
+    /// <summary>Returns the path prefix to use. A prefix such as <c>/loki</c> is ignored, because it would hide routes
+    /// at the root, and so stop delivery.</summary>
     private PathString ChoosePrefix()
     {
         var prefix = new PathString($"/{PathPrefix.Trim('/')}".TrimEnd('/'));
@@ -127,7 +129,8 @@ public sealed class AdminServer : IAsyncDisposable
         return PathString.Empty;
     }
 
-    /// <summary>Runs first, so that access checks and routes see the same path and token.</summary>
+    /// <summary>Strips the path prefix and adopts the token header. It runs first, so that access checks and routes see
+    /// the same path and token.</summary>
     private void Normalize(HttpContext context, PathString prefix)
     {
         var request = context.Request;
@@ -138,7 +141,8 @@ public sealed class AdminServer : IAsyncDisposable
         if (PagePaths.Contains(request.Path)) context.Features.Set(new PageListener(prefix, _access.IsUnrestricted));
     }
 
-    /// <summary>Only for browsers: commands recognise an unknown route by its empty body.</summary>
+    /// <summary>Explains a 404, but only to browsers, because commands recognize an unknown route by its empty
+    /// body.</summary>
     private static Task ExplainUnknownPageAsync(HttpContext context, RequestDelegate next) =>
         context.GetEndpoint() is null
         && context.Request.Headers.Accept.ToString().StartsWith("text/html", StringComparison.Ordinal)
@@ -146,7 +150,7 @@ public sealed class AdminServer : IAsyncDisposable
                 + $"/. If a reverse proxy serves it under a path, let the proxy strip that path, or set {PrefixFlag}.")
             : next(context);
 
-    /// <summary>Otherwise an operator would see a bare 500.</summary>
+    /// <summary>Describes an unhandled exception in the response. Otherwise an operator would see a bare 500.</summary>
     private static Task NameFailureAsync(HttpContext context)
     {
         var failure = context.Features.Get<IExceptionHandlerFeature>()!.Error;
@@ -156,7 +160,7 @@ public sealed class AdminServer : IAsyncDisposable
                 $"this is a bug in Weir, please report it: {failure.GetType().Name}: {failure.Message}");
     }
 
-    /// <summary>A body that is no form, or no JSON as announced, is the client's mistake.</summary>
+    /// <summary>Responds with 400 if the body is not the form or JSON that its content type announces.</summary>
     private static async Task RefuseMalformedAsync(HttpContext context, RequestDelegate next)
     {
         try
@@ -169,16 +173,16 @@ public sealed class AdminServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Answers JSON.</summary>
-    /// <param name="options">Null: those of all answers.</param>
+    /// <summary>Writes a JSON response.</summary>
+    /// <param name="options">Null for the default options of API responses.</param>
     public static Task JsonAsync<T>(HttpContext context, T answer, JsonSerializerOptions? options = null) =>
         context.Response.WriteAsJsonAsync(answer, JsonText.TypeOf<T>(options));
 
-    /// <summary>Answers JSON as other programs answer it: names as they are, in one line.</summary>
+    /// <summary>Writes a JSON response in the style of other programs: with unchanged names, on one line.</summary>
     public static Task JsonAsync(HttpContext context, JsonObject answer) =>
         JsonAsync(context, answer, JsonText.Foreign);
 
-    /// <summary>Answers a line of text.</summary>
+    /// <summary>Writes a response with one line of text.</summary>
     public static Task TextAsync(HttpContext context, int status, string text)
     {
         context.Response.StatusCode = status;

@@ -22,8 +22,8 @@ internal static class AdminTls
         [SslProtocols.Tls, SslProtocols.Tls11, SslProtocols.Tls12, SslProtocols.Tls13];
 #pragma warning restore SYSLIB0039, CA5397, CA5398
 
-    /// <summary>Files that change are read again at the next handshake. While they cannot be used, as in the middle of
-    /// a renewal, what was read before stays.</summary>
+    /// <summary>Loads the listener's TLS settings. Changed files are read again at the next handshake. While they are
+    /// unusable, as in the middle of a renewal, the previous certificates stay in use.</summary>
     /// <exception cref="IOException">A certificate or key cannot be read, is malformed, or they do not
     /// match.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read a file.</exception>
@@ -45,7 +45,7 @@ internal static class AdminTls
                 lock (gate) current = files.HaveChanged() ? TryRead(options) ?? current : current;
                 handshake.ServerCertificateSelectionCallback = null;
                 handshake.ServerCertificateContext = current.Own;
-                // A resumed session has forgotten the client's intermediate authorities.
+                // A resumed session lacks the client's intermediate certificates.
                 handshake.AllowTlsResume = !verify;
                 handshake.CipherSuitesPolicy = ciphers;
                 handshake.ClientCertificateRequired = mode != ClientCertificateMode.NoCertificate;
@@ -97,7 +97,8 @@ internal static class AdminTls
         return true;
     }
 
-    /// <param name="version">Go's own name, <c>VersionTLS12</c>, is what Alloy's <c>loki.source.api</c> takes.</param>
+    /// <param name="version">A name such as <c>TLS12</c>, or Go's <c>VersionTLS12</c>, which Alloy's
+    /// <c>loki.source.api</c> uses.</param>
     private static int IndexOf(string version) =>
         Array.FindIndex(VersionNames, name => name == version || $"Version{name}" == version);
 
@@ -135,14 +136,15 @@ internal static class AdminTls
         var authorities = new X509Certificate2Collection();
         if (options.ClientAuthorities.Length > 0) authorities.ImportFromPem(options.ClientAuthorities);
         else if (options.ClientCaFile.Length > 0) authorities.ImportFromPem(ReadAuthorities(options));
-        // Without authorities, all those of the host would count.
+        // An empty list must be an error, because all CAs of the host would then be trusted.
         if (authorities.Count > 0 || !options.HasClientAuthorities || !options.VerifiesClients) return authorities;
         var place = options.ClientAuthorities.Length > 0 ? "client_ca_pem" : options.ClientCaFile;
         throw new IOException(
             $"http.tls: {place} contains no certificate: expected the client CA in PEM format");
     }
 
-    /// <summary>A listener that verifies no clients starts with any file.</summary>
+    /// <summary>Reads the client CA file. Its format is checked only if clients are verified, so that other listeners
+    /// start with any file.</summary>
     private static string ReadAuthorities(HttpTlsOptions options) =>
         options.VerifiesClients ? PemFile.Read(options.ClientCaFile) : File.ReadAllText(options.ClientCaFile);
 

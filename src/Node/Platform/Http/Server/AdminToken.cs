@@ -2,14 +2,14 @@ using System.Security.Cryptography;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>The bearer token of the admin endpoint: from a file, read again at a reload, or from the
+/// <summary>The bearer token of the admin endpoint. It comes from a file, which is read again at a reload, or from the
 /// environment.</summary>
 public sealed class AdminToken
 {
-    /// <summary>The environment variable, for nodes and for the commands that ask them.</summary>
+    /// <summary>The environment variable with the token, which both nodes and CLI commands read.</summary>
     public const string Variable = WeirVariables.Token;
 
-    /// <summary>Characters of a token: what guessing would take too long for, if it is random.</summary>
+    /// <summary>The minimum length of a token. A random token of this length would take too long to guess.</summary>
     public const int LengthMin = 16;
 
     private readonly string? _file;
@@ -19,18 +19,18 @@ public sealed class AdminToken
     {
         _file = file;
         _hash = text is null ? null : RequestCredentials.HashOf(text);
-        // What the process itself needs to push to its own store.
+        // The process needs a token of its own to push to its own store.
         Own = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
     }
 
-    /// <summary>Whether an operator has set one.</summary>
+    /// <summary>Whether an operator has set a token.</summary>
     public bool IsSet => _hash is not null;
 
-    /// <summary>A second one for this process and its <see cref="LocalTokenFile"/>.</summary>
+    /// <summary>A second, random token, for this process and its <see cref="LocalTokenFile"/>.</summary>
     public string Own { get; }
 
-    /// <param name="file">Null: none was named.</param>
-    /// <param name="environment">The variable's value; null or "" where unset.</param>
+    /// <param name="file">The token file; null if none was given.</param>
+    /// <param name="environment">The value of the environment variable; null or "" if it is not set.</param>
     /// <exception cref="IOException">The file cannot be read, or holds no token.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read the file.</exception>
     public static AdminToken Read(string? file, string? environment)
@@ -39,18 +39,20 @@ public sealed class AdminToken
         return new AdminToken(null, string.IsNullOrEmpty(environment) ? null : Checked(environment.Trim(), Variable));
     }
 
-    /// <summary>None: who listens on loopback alone needs none.</summary>
+    /// <summary>Returns an instance without an operator's token, which suffices for a listener on loopback.</summary>
     public static AdminToken None() => new(null, null);
 
     /// <summary>Reads the file again.</summary>
-    /// <exception cref="IOException">It cannot be read, or holds no token: the former one stays.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not read it: the former one stays.</exception>
+    /// <exception cref="IOException">The file cannot be read, or holds no token. The former token stays
+    /// valid.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not read the file. The former token stays
+    /// valid.</exception>
     public void Reload()
     {
         if (_file is not null) _hash = RequestCredentials.HashOf(ReadFile(_file));
     }
 
-    /// <summary>Whether a request has one of the tokens, in a time that tells nothing of them.</summary>
+    /// <summary>Whether a request carries one of the tokens. The comparison takes constant time.</summary>
     public bool IsCarriedBy(HttpRequest request)
     {
         if (RequestCredentials.TokenOf(request) is not { } hash) return false;

@@ -6,25 +6,27 @@ namespace Weir.Node.Platform.Http.Server;
 /// <summary>The argument <c>cipher_suites</c> of a listener.</summary>
 internal static class CipherSuites
 {
-    /// <summary>As in Go, a list does not concern TLS 1.3: all its suites are safe.</summary>
+    /// <summary>The TLS 1.3 suites, which are always enabled. As in Go, the configured list does not apply to them,
+    /// because all are safe.</summary>
     private static readonly TlsCipherSuite[] OfTls13 =
     [
         TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384,
         TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
     ];
 
-    /// <returns>Null where the system chooses: no known suite is named.</returns>
+    /// <returns>Null if no known suite is named, so that the system chooses.</returns>
     public static CipherSuitesPolicy? CreatePolicy(Value? argument)
     {
         var named = NamesIn(argument).Select(Find).OfType<TlsCipherSuite>().ToList();
         return named.Count == 0 || !OperatingSystem.IsLinux() ? null : new CipherSuitesPolicy(named.Union(OfTls13));
     }
 
-    /// <summary>The names that stand for no suite.</summary>
+    /// <summary>Returns the configured names that are not known cipher suites.</summary>
     public static IEnumerable<string> FindUnknown(Value? argument) =>
         NamesIn(argument).Where(name => Find(name) is null);
 
-    /// <summary>Alloy's block <c>http</c> takes a list. Its sources take a text with commas.</summary>
+    /// <summary>Returns the names in the argument, which is a list in Alloy's <c>http</c> block, and a comma-separated
+    /// string in its sources.</summary>
     private static IEnumerable<string> NamesIn(Value? argument) => argument switch
     {
         null or NullValue => [],
@@ -34,7 +36,8 @@ internal static class CipherSuites
         _ => [argument.TypeName],
     };
 
-    /// <summary>Go has older names without the hash for the suites with ChaCha20.</summary>
+    /// <summary>Finds a suite by name. It also accepts Go's older names for the ChaCha20 suites, which lack the
+    /// hash.</summary>
     private static TlsCipherSuite? Find(string name) =>
         name.StartsWith("TLS_", StringComparison.Ordinal) && Enum.TryParse<TlsCipherSuite>(
             name.EndsWith("_POLY1305", StringComparison.Ordinal) ? $"{name}_SHA256" : name, out var suite)

@@ -8,11 +8,12 @@ namespace Weir.Node.Platform.Http.Server;
 /// <seealso href="docs/formats/local-service.md"/>
 internal static class ContainerAddress
 {
-    /// <summary>Containers can share the network and the folder, but each has its own mount namespace.</summary>
+    /// <summary>The file's name includes the mount namespace, because containers can share both the network and the
+    /// folder.</summary>
     private static string FilePath =>
         $"{LocalTokenFile.Folder}/weir-{LibC.EffectiveUser()}-{LocalTokenFile.ReadNamespace("mnt")}.address-1";
 
-    /// <summary>The file ends with the container.</summary>
+    /// <summary>Writes the listener's address to the file, which disappears with the container.</summary>
     public static void Publish(Uri listener)
     {
         var isWildcard = listener.Host is "0.0.0.0" or "[::]";

@@ -8,7 +8,7 @@ internal static class ErrorResponse
 {
     private const string CommandsHeader = "Weir-Commands";
 
-    /// <param name="commands">Those that the text may contain, and that ask this node.</param>
+    /// <param name="commands">The commands that the text may contain, and that query this node.</param>
     public static Task WriteAsync(
         HttpContext context, int status, string text, params IEnumerable<SuggestedCommand> commands)
     {

@@ -7,7 +7,7 @@ namespace Weir.Node.Platform.Http.Server;
 [ConfigurationBlock("http")]
 public sealed record HttpBlockOptions
 {
-    /// <summary>Asks for a password.</summary>
+    /// <summary>Requires a password for requests.</summary>
     [Block("auth")]
     public HttpAuthOptions? Auth { get; init; }
 
@@ -56,7 +56,7 @@ public sealed record HttpFilterOptions
 /// <summary><c>tls</c> configures the certificate of a listener.</summary>
 public sealed record HttpTlsOptions : IValidated
 {
-    /// <summary>The kind of client authentication that requires a certificate of the authority.</summary>
+    /// <summary>The <c>client_auth_type</c> that requires a client certificate issued by a configured CA.</summary>
     public const string VerifiedClients = "RequireAndVerifyClientCert";
 
     /// <summary>File with the certificate.</summary>
@@ -139,7 +139,7 @@ public sealed record HttpTlsOptions : IValidated
         Warn(problems);
     }
 
-    /// <summary>Alloy refuses most of this. Here it has always loaded.</summary>
+    /// <summary>Warns about doubtful settings. Alloy rejects most of them, but Weir has always accepted them.</summary>
     private void Warn(OptionProblems problems)
     {
         if (HasClientAuthorities && !VerifiesClients)

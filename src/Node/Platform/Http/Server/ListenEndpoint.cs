@@ -2,16 +2,16 @@ using System.Net;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Reads where the admin listener is to listen.</summary>
+/// <summary>Parses the address of the admin listener.</summary>
 public static class ListenEndpoint
 {
     private const string Localhost = "localhost:";
 
-    /// <summary>Unless something else is asked for.</summary>
+    /// <summary>The default address of the admin listener.</summary>
     public static IPEndPoint Default { get; } = new(IPAddress.Loopback, 12345);
 
-    /// <param name="text">An address and a port; <c>localhost</c> for the address, or none.</param>
-    /// <param name="otherwise">Stands for an address that is not there.</param>
+    /// <param name="text">An address and a port. The address may be <c>localhost</c>, or be omitted.</param>
+    /// <param name="otherwise">The address to use if the text has none.</param>
     public static bool TryParse(string text, IPAddress otherwise, out IPEndPoint endpoint)
     {
         if (text.StartsWith(':')) text = otherwise + text;

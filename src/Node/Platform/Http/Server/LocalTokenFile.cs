@@ -8,7 +8,7 @@ namespace Weir.Node.Platform.Http.Server;
 /// writes a random token to a 0600 file, which commands of the same user find by the port.</summary>
 internal sealed class LocalTokenFile : IDisposable
 {
-    // Writable in containers with a read-only root file system too, and never on disk.
+    // This folder is writable even in containers with a read-only root file system, and is never on disk.
     public const string Folder = "/dev/shm";
 
     private readonly string _path;
@@ -44,7 +44,8 @@ internal sealed class LocalTokenFile : IDisposable
         return IsOwnFile(path) ? File.ReadAllText(path) : null;
     }
 
-    /// <summary>Network namespaces can share the folder, and each has its own ports.</summary>
+    /// <summary>Returns the token file's path. It includes the network namespace, because namespaces can share the
+    /// folder, and each has its own ports.</summary>
     public static string GetPath(int port) =>
         $"{Folder}/weir-{LibC.EffectiveUser()}-{ReadNamespace("net")}-{port}.token";
 
@@ -52,7 +53,8 @@ internal sealed class LocalTokenFile : IDisposable
     public static string ReadNamespace(string kind) =>
         string.Concat((new FileInfo($"/proc/self/ns/{kind}").LinkTarget ?? "").Where(char.IsAsciiDigit));
 
-    /// <summary>Fails if the path exists, so it follows no link of another user.</summary>
+    /// <summary>Creates a file that only its owner can read. It fails if the path exists, so it cannot follow another
+    /// user's link.</summary>
     public static void CreatePrivate(string path, string text)
     {
         using var file = new StreamWriter(path, new FileStreamOptions
@@ -67,7 +69,8 @@ internal sealed class LocalTokenFile : IDisposable
         if (IsOwnFile(_path)) File.Delete(_path);
     }
 
-    /// <summary>Every user can create files and links in the folder, but cannot replace those of others.</summary>
+    /// <summary>Whether this user owns the file, and it has no other hard links. Every user can create files and links
+    /// in the folder, but cannot replace those of others.</summary>
     public static unsafe bool IsOwnFile(string path)
     {
         StatxBuffer file;

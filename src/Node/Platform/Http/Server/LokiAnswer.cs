@@ -6,15 +6,15 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>The shape of Loki's answers.</summary>
+/// <summary>Writes responses in the format of Loki's API.</summary>
 internal static class LokiAnswer
 {
     private const string Warnings = "warnings";
 
-    /// <summary>Sets a warning for the answer, which Grafana shows with the result.</summary>
+    /// <summary>Sets a warning for the response, which Grafana shows with the result.</summary>
     public static void Warn(HttpContext context, string warning) => context.Items[Warnings] = warning;
 
-    /// <summary>Answers <c>{"status":"success","data":…}</c>.</summary>
+    /// <summary>Writes the response <c>{"status":"success","data":…}</c>.</summary>
     public static async Task WriteAsync(HttpContext context, Action<Utf8JsonWriter> data)
     {
         var buffer = new ArrayBufferWriter<byte>(16 * 1024);
@@ -38,9 +38,9 @@ internal static class LokiAnswer
         await context.Response.Body.WriteAsync(buffer.WrittenMemory, context.RequestAborted);
     }
 
-    /// <summary>Answers the result of a query.</summary>
+    /// <summary>Writes the response with the result of a query.</summary>
     /// <param name="type">streams, matrix or vector.</param>
-    /// <param name="flag">Names a shape that the client has asked for; "": the usual one.</param>
+    /// <param name="flag">The encoding flag that the client has requested; "" for the usual format.</param>
     public static Task WriteResultAsync(
         HttpContext context, string type, Action<Utf8JsonWriter> elements, string flag = "") =>
         WriteAsync(context, json =>
@@ -77,7 +77,7 @@ internal static class LokiAnswer
         json.WriteEndObject();
     }
 
-    /// <summary>Answers 400 and what is wrong with the request.</summary>
+    /// <summary>Responds with 400 and the reason.</summary>
     public static Task RefuseAsync(HttpContext context, string reason) =>
         AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, reason);
 

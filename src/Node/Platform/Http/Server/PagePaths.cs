@@ -1,12 +1,13 @@
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>What the web UI needs to know about the listener. A feature of each request for its files.</summary>
+/// <summary>The facts that the web UI needs about the listener. It is set as a feature on each request for the UI's
+/// files.</summary>
 /// <param name="Prefix">The path under which all routes are also served; empty if there is none.</param>
 /// <param name="IsUnrestricted">Neither a token nor a password is required.</param>
 internal sealed record PageListener(PathString Prefix, bool IsUnrestricted);
 
-/// <summary>Where the page for people is. Its files are the same on every node and show nothing of it, so they need no
-/// credentials: what they ask the API for does.</summary>
+/// <summary>The paths of the web UI. Its files are the same on every node and reveal nothing about it, so they need no
+/// credentials. The API calls that they make do.</summary>
 internal static class PagePaths
 {
     public const string Root = "/";

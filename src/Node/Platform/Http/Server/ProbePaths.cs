@@ -1,6 +1,6 @@
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Paths of the admin endpoint that have rules of their own for access.</summary>
+/// <summary>The paths of the admin endpoint that have special access rules.</summary>
 internal static class ProbePaths
 {
     public const string Reload = "/-/reload";
@@ -14,6 +14,6 @@ internal static class ProbePaths
     /// <summary>Health checks such as <c>wget --spider</c> send HEAD.</summary>
     public static readonly IReadOnlyList<string> Methods = [HttpMethods.Get, HttpMethods.Head];
 
-    /// <summary>What supervisors and load balancers ask, without credentials.</summary>
+    /// <summary>The health probes, which supervisors and load balancers request without credentials.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, LokiReady, Healthy];
 }

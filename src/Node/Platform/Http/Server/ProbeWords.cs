@@ -1,7 +1,7 @@
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>What the probes of the program that this node replaces say. Health checks search the body for it, so it is
-/// the first line, before Weir's own text.</summary>
+/// <summary>The response texts of the health probes of the program that this node replaces. Health checks search the
+/// body for them, so they come first, before Weir's own text.</summary>
 /// <remarks>A null text adds no line.</remarks>
 internal sealed record ProbeWords(string? Ready, string? NotReady, string? Healthy, string? Unhealthy)
 {

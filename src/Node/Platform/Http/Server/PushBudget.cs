@@ -3,8 +3,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Bounds the memory of a listener's pushes: bodies as they come, what they unpack to, and lines that wait
-/// for the pipeline. A push that is alone may take more: its own size is bounded elsewhere.</summary>
+/// <summary>Limits the memory of a listener's pushes: the received bodies, their decompressed data, and the lines that
+/// wait for the pipeline. A push may exceed the limit if it is the only one, because its own size is limited
+/// elsewhere.</summary>
 internal sealed class PushBudget(MemoryAccount account)
 {
     /// <summary>A source's part of the budget that all sources share.</summary>
@@ -20,22 +21,22 @@ internal sealed class PushBudget(MemoryAccount account)
 
     public long Bytes => account.Bytes;
 
-    /// <summary>The share of one push; it holds nothing yet.</summary>
+    /// <summary>Opens the share of one push, which initially holds no memory.</summary>
     public PushShare Open() => new(account);
 }
 
-/// <summary>What one push holds of a <see cref="PushBudget"/>. One owner at a time.</summary>
+/// <summary>The memory that one push has reserved from a <see cref="PushBudget"/>. Not thread-safe.</summary>
 internal sealed class PushShare(MemoryAccount account) : IDisposable
 {
-    // Even a push that is alone leaves the rest of the heap to the node.
+    // Even a lone push may use only this part of the heap, and leaves the rest to the node.
     private const double HeapPartMax = 0.75;
 
     private readonly MemoryReservation _memory = new(account);
 
-    /// <summary>Of a push that needs no memory.</summary>
+    /// <summary>The share for a push that needs no memory.</summary>
     public static PushShare None { get; } = new PushBudget(0).Open();
 
-    /// <summary>Grows or shrinks it to this.</summary>
+    /// <summary>Grows or shrinks the reservation to this number of bytes.</summary>
     /// <exception cref="PushesBusyException">Other pushes hold too much, or the memory limit is too low.</exception>
     public void Hold(long bytes)
     {
@@ -52,5 +53,5 @@ internal sealed class PushShare(MemoryAccount account) : IDisposable
     public void Dispose() => _memory.Release();
 }
 
-/// <summary>There is no memory for a push now: the sender is to push again.</summary>
+/// <summary>There is currently not enough memory for a push, so the sender should retry.</summary>
 internal sealed class PushesBusyException(string message) : Exception(message);

@@ -6,32 +6,32 @@ using Weir.Protocol.Snappy;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>A push that is well-formed.</summary>
+/// <summary>A push that has been checked to be well-formed.</summary>
 /// <param name="Body">A Snappy block of a <c>PushRequest</c>.</param>
 /// <param name="Unpacked">Bytes of the request before compression.</param>
-/// <param name="Streams">Each stream once.</param>
+/// <param name="Streams">The distinct streams of the push.</param>
 internal sealed record DecodedPush(
     ReadOnlyMemory<byte> Body, int Unpacked, IReadOnlyCollection<LabelSet> Streams, int Entries, long Oldest,
     long Newest)
 {
-    /// <summary>Why a stream was left out; "" where none was.</summary>
+    /// <summary>Why a stream was rejected; "" if none was.</summary>
     public string Refusal { get; init; } = "";
 }
 
-/// <summary>Checks what was pushed: protobuf under Snappy, or JSON, as Loki takes them.</summary>
+/// <summary>Decodes and validates a push in Loki's formats: Snappy-compressed protobuf, or JSON.</summary>
 internal sealed class PushDecoder(LabelSets labelSets)
 {
     /// <summary>Largest request after decompression.</summary>
     public const int UncompressedMax = 256 * 1024 * 1024;
 
-    /// <summary>No Snappy element makes more of a byte: a copy of 64 bytes takes 3. Memory is given for what a body can
-    /// hold, not for what it claims.</summary>
+    /// <summary>Snappy's maximum expansion factor: a copy of 64 bytes takes 3. It limits the allocation to what a body
+    /// can really contain, whatever length it claims.</summary>
     private const int ExpansionMax = 22;
 
-    /// <summary>Of the labels of a stream, in the answer that refuses it.</summary>
+    /// <summary>How much of a stream's labels is quoted in the response that rejects it.</summary>
     private const int ShownBytesMax = 200;
 
-    /// <exception cref="PushException">It is malformed: the message says how.</exception>
+    /// <exception cref="PushException">The push is malformed; the message says how.</exception>
     public DecodedPush DecodeProtobuf(ReadOnlyMemory<byte> body)
     {
         var request = ArrayPool<byte>.Shared.Rent(UnpackedLength(body.Span));
@@ -45,8 +45,9 @@ internal sealed class PushDecoder(LabelSets labelSets)
         }
     }
 
-    /// <summary>Bytes that a Snappy block holds, as it says.</summary>
-    /// <exception cref="PushException">It holds no such thing.</exception>
+    /// <summary>Returns the decompressed length that a Snappy block declares.</summary>
+    /// <exception cref="PushException">The body is not a Snappy block, or declares an impossible or excessive
+    /// length.</exception>
     public static int UnpackedLength(ReadOnlySpan<byte> body)
     {
         if (!SnappyDecoder.TryGetUncompressedLength(body, out var length))
@@ -57,17 +58,17 @@ internal sealed class PushDecoder(LabelSets labelSets)
     }
 
     /// <param name="request">At least <see cref="UnpackedLength"/> bytes.</param>
-    /// <returns>The part of it that holds the request.</returns>
+    /// <returns>The part of the buffer that holds the request.</returns>
     /// <exception cref="PushException">The block is malformed.</exception>
     public static Span<byte> Unpack(ReadOnlySpan<byte> body, Span<byte> request) =>
         SnappyDecoder.TryDecompress(body, request, out var written)
             ? request[..written] : throw new PushException("the body is not a valid Snappy block");
 
-    /// <exception cref="PushException">It is malformed: the message says how.</exception>
+    /// <exception cref="PushException">The push is malformed; the message says how.</exception>
     public DecodedPush DecodeJson(ReadOnlySpan<byte> json) => Inspect(RequestOf(json, out _));
 
-    /// <summary>The <c>PushRequest</c> that a body in JSON stands for. Its labels are not checked.</summary>
-    /// <exception cref="PushException">It is malformed: the message says how.</exception>
+    /// <summary>Converts a JSON body to a protobuf <c>PushRequest</c>. Its labels are not validated.</summary>
+    /// <exception cref="PushException">The JSON is malformed; the message says how.</exception>
     public static ReadOnlySpan<byte> RequestOf(ReadOnlySpan<byte> json, out bool hasUnknownFields)
     {
         var request = new ArrayBufferWriter<byte>(json.Length + 256);
@@ -77,20 +78,20 @@ internal sealed class PushDecoder(LabelSets labelSets)
         return request.WrittenSpan;
     }
 
-    /// <summary>What the sender of a stream is told whose labels cannot be parsed.</summary>
+    /// <summary>Formats the error for a stream whose labels cannot be parsed.</summary>
     public static string RefusalOf(ReadOnlySpan<byte> labels, string fault) =>
         $"couldn't parse labels: {fault} in "
         + Encoding.UTF8.GetString(labels[..Math.Min(labels.Length, ShownBytesMax)]);
 
-    /// <returns>Null when the text is no label set.</returns>
+    /// <returns>Null if the text is not a valid label set.</returns>
     public static LabelSet? ParseLabels(string text, LabelSets labelSets)
     {
         var labels = new List<Label>();
         return LabelText.TryParse(Encoding.UTF8.GetBytes(text), labels, out _) ? labelSets.Of([.. labels]) : null;
     }
 
-    /// <summary>The label set that a stream's text names.</summary>
-    /// <param name="refusal">Set where it names none.</param>
+    /// <summary>Parses the labels of a stream. Returns null if they are invalid or empty.</summary>
+    /// <param name="refusal">Set to the error message if the labels are rejected.</param>
     private LabelSet? LabelsOf(ReadOnlySpan<byte> text, ref string refusal)
     {
         var labels = new List<Label>();
@@ -100,7 +101,7 @@ internal sealed class PushDecoder(LabelSets labelSets)
         return null;
     }
 
-    /// <returns>A Snappy block of it.</returns>
+    /// <returns>The request, compressed as a Snappy block.</returns>
     public static ReadOnlyMemory<byte> Pack(ReadOnlySpan<byte> request)
     {
         var body = new byte[SnappyEncoder.MaxCompressedLength(request.Length)];
@@ -136,7 +137,7 @@ internal sealed class PushDecoder(LabelSets labelSets)
         }
     }
 
-    /// <summary>The other streams of a request are taken, as Loki takes them.</summary>
+    /// <summary>Returns the request without its invalid streams. As in Loki, the other streams are accepted.</summary>
     private ReadOnlySpan<byte> WithoutRefused(ReadOnlySpan<byte> request, int entries)
     {
         var (wanted, next, isWanted, ignored) = (new bool[entries], 0, false, "");
@@ -155,6 +156,6 @@ internal sealed class PushDecoder(LabelSets labelSets)
 /// <summary>A push that is not well-formed; the message goes to the client.</summary>
 internal sealed class PushException(string message) : Exception(message)
 {
-    /// <summary>Nothing is wrong with it but its size.</summary>
+    /// <summary>Whether the push is rejected only because of its size.</summary>
     public bool IsTooLarge { get; init; }
 }

@@ -2,18 +2,19 @@ using System.IO.Compression;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Reads the body of a push, whatever it is packed in.</summary>
+/// <summary>Reads the body of a push, and decompresses gzip or deflate.</summary>
 internal static class PushReader
 {
-    /// <summary>Taken for a body before any of it has come: a claimed length costs the client nothing.</summary>
+    /// <summary>The initial buffer size. It does not follow <c>Content-Length</c>, because a client can claim any
+    /// length at no cost.</summary>
     private const int BufferMin = 16 * 1024;
 
-    /// <summary>A body is there twice for a moment: when its buffer grows, and when it is decoded.</summary>
+    /// <summary>A body briefly exists twice in memory: when its buffer grows, and when it is decoded.</summary>
     private const int Copies = 2;
 
-    /// <param name="bytesMax">Of the body, unpacked.</param>
-    /// <param name="share">Holds what the body takes, before it takes it.</param>
-    /// <exception cref="PushException">It is larger, or no valid gzip.</exception>
+    /// <param name="bytesMax">The size limit of the body, after gzip or deflate is decompressed.</param>
+    /// <param name="share">The share in which the body's memory is reserved before it is allocated.</param>
+    /// <exception cref="PushException">The body is too large, or its compression is unsupported or invalid.</exception>
     /// <exception cref="PushesBusyException">Other pushes hold too much.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(
         HttpContext context, long bytesMax, PushShare share, CancellationToken cancel)
@@ -47,7 +48,8 @@ internal static class PushReader
         }
     }
 
-    /// <summary>Up to one byte more than a body may have.</summary>
+    /// <summary>Doubles the buffer, up to one byte more than the limit, so that an oversized body is
+    /// detected.</summary>
     private static void Grow(ref byte[] body, long bytesMax, PushShare share)
     {
         var bytes = (int)Math.Min(Math.Max(body.Length * 2L, BufferMin), bytesMax + 1);

@@ -3,14 +3,14 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Memory into which a listener reads from its connections. Kestrel would read pieces of 4 KiB, and each
-/// costs two system calls.</summary>
+/// <summary>The buffers into which a listener reads from its connections. Kestrel's default would read 4 KiB at a time,
+/// at a cost of two system calls each.</summary>
 internal sealed class ReceiveBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {
     private const int LargeBytes = 64 * 1024;
 
-    /// <summary>In use at once. Further connections get small ones: thousands of slow senders must not hold
-    /// much.</summary>
+    /// <summary>The limit on large buffers in use at once. Further connections get small ones, so that thousands of
+    /// slow senders do not hold much memory.</summary>
     private const int LargeMax = 64;
 
     private const int SmallBytes = 4096;
@@ -22,7 +22,7 @@ internal sealed class ReceiveBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte
     public static void AddTo(IServiceCollection services) =>
         services.AddSingleton<IMemoryPoolFactory<byte>>(new ReceiveBuffers());
 
-    /// <summary>One pool for all threads of the listener.</summary>
+    /// <summary>Returns this pool, which all threads of the listener share.</summary>
     public MemoryPool<byte> Create(MemoryPoolOptions? options) => this;
 
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
@@ -34,7 +34,7 @@ internal sealed class ReceiveBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte
 
     protected override void Dispose(bool disposing)
     {
-        // Buffers are of the shared pool.
+        // The buffers belong to the shared pool.
     }
 
     private sealed class LargeBuffer(ReceiveBuffers owner) : IMemoryOwner<byte>

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Compares what a request carries with what it should, in a time that tells nothing of it.</summary>
+/// <summary>Reads the credentials of a request, and compares them in constant time.</summary>
 internal static class RequestCredentials
 {
     /// <summary>Carries the admin token, so that <c>Authorization</c> is free for the password of a proxy.</summary>
@@ -13,7 +13,8 @@ internal static class RequestCredentials
     private const string BasicScheme = "Basic";
     private const string BearerScheme = "Bearer";
 
-    /// <summary>Hashes are of one length, so that a comparison's time does not tell a secret's.</summary>
+    /// <summary>Hashes a secret. Hashes have a fixed length, so the time of a comparison does not reveal the secret's
+    /// length.</summary>
     public static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
 
     /// <returns>The hash of the bearer token; null where there is none.</returns>
@@ -23,7 +24,8 @@ internal static class RequestCredentials
     /// <returns>The bearer token; "" where there is none.</returns>
     public static string GetBearer(HttpRequest request) => ParameterOf(request, BearerScheme) ?? "";
 
-    /// <summary>Whether it has the form of an operator or reader token. Only a writer can verify one.</summary>
+    /// <summary>Whether a token has the form of an operator or reader token. Only a writer can verify such a
+    /// token.</summary>
     public static bool IsClusterToken(string token) => token.StartsWith("weir-operator-", StringComparison.Ordinal)
         || token.StartsWith("weir-reader-", StringComparison.Ordinal);
 

@@ -5,22 +5,26 @@ internal enum OriginVerdict
     Own,
     Foreign,
 
-    /// <summary>The browser calls it same-origin, but under a name that could belong to anybody (DNS rebinding).
-    /// </summary>
+    /// <summary>The browser marks the request as same-origin, but under a name that could belong to anybody (DNS
+    /// rebinding).</summary>
     UnknownHost,
 
-    /// <summary>It differs from <c>Host</c>, and browsers send no <c>Sec-Fetch-Site</c> over plain HTTP.</summary>
+    /// <summary>The origin differs from <c>Host</c>, and nothing proves that it is the same site: browsers send no
+    /// <c>Sec-Fetch-Site</c> over plain HTTP.</summary>
     Unproven,
 
-    /// <summary>A browser's GET over plain HTTP has neither header, so any page may have caused it.</summary>
+    /// <summary>A browser's GET over plain HTTP, which has neither <c>Origin</c> nor <c>Sec-Fetch-Site</c>, so any page
+    /// may have caused it.</summary>
     Unmarked,
 }
 
-/// <summary>Tells requests that a web page of another origin has a browser send.</summary>
-/// <remarks>Browsers mark such requests, and a page cannot take the mark away. Programs send no such headers.</remarks>
+/// <summary>Detects requests that a browser sends on behalf of a web page of another origin.</summary>
+/// <remarks>Browsers mark such requests with headers that a page cannot remove. Other programs send no such
+/// headers.</remarks>
 internal static class RequestOrigin
 {
-    /// <param name="changesState">Following a link would do something.</param>
+    /// <param name="changesState">Whether the request changes state, so that even following a link to it must be
+    /// rejected.</param>
     /// <param name="externalUrl">Where browsers reach the web UI; null if it is not configured.</param>
     public static OriginVerdict Judge(HttpRequest request, bool changesState, AllowedHosts hosts, Uri? externalUrl)
     {
@@ -41,7 +45,8 @@ internal static class RequestOrigin
         return hosts.Contains(new HostString(origin.Host), local: null) ? OriginVerdict.Own : OriginVerdict.UnknownHost;
     }
 
-    /// <summary>A page can change the user agent only in a request that has an <c>Origin</c>.</summary>
+    /// <summary>Whether the user agent is a browser's. A page can change the user agent only in a request that has an
+    /// <c>Origin</c>.</summary>
     private static bool IsBrowser(HttpRequest request)
     {
         var agent = request.Headers.UserAgent.ToString();
@@ -49,7 +54,8 @@ internal static class RequestOrigin
             && !agent.Contains("PowerShell/", StringComparison.Ordinal);
     }
 
-    /// <summary>The scheme may differ: a proxy in front may speak TLS.</summary>
+    /// <summary>Whether the origin matches the <c>Host</c> header. The scheme may differ, because a proxy in front may
+    /// terminate TLS.</summary>
     private static bool IsOwn(string origin, HostString host)
     {
         var at = origin.IndexOf(Uri.SchemeDelimiter, StringComparison.Ordinal);
@@ -57,7 +63,8 @@ internal static class RequestOrigin
             .Equals(host.Value, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>Somebody has followed a link: the answer replaces the page, which learns nothing.</summary>
+    /// <summary>Whether the request is a top-level navigation. The response then replaces the linking page, which
+    /// cannot read it.</summary>
     private static bool IsLink(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Mode"] == "navigate"
         && request.Headers["Sec-Fetch-Dest"] == "document";

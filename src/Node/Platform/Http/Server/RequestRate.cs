@@ -1,6 +1,7 @@
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>So many requests a second, with a burst; what is beyond is refused. Any thread.</summary>
+/// <summary>A token bucket that allows a number of requests per second, with a burst, and rejects the rest.
+/// Thread-safe.</summary>
 internal sealed class RequestRate(double perSecond, int burst, TimeProvider time)
 {
     private readonly Lock _gate = new();

@@ -56,7 +56,8 @@ internal sealed class StoredToken
     public bool IsCarriedBy(HttpRequest request) =>
         RequestCredentials.TokenOf(request) is { } hash && CryptographicOperations.FixedTimeEquals(hash, _hash);
 
-    /// <summary>The words that run a command where this process runs.</summary>
+    /// <summary>Returns the command prefix, such as <c>kubectl exec</c>, that runs a command where this process
+    /// runs.</summary>
     private static string FindShell(string container)
     {
         var installation = OwnInstallation.Current;
@@ -67,7 +68,7 @@ internal sealed class StoredToken
         }
 
         if (installation.Kind != InstallationKind.Container) return "sudo";
-        // A container does not know its name. Unless it is set, its host name is its short id.
+        // A container does not know its own name. By default, its host name is its short id.
         var id = container.Length >= ShortIdLength ? container[..ShortIdLength] : HostName.Short;
         return $"{installation.Engine} exec {id}";
     }
