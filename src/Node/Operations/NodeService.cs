@@ -24,15 +24,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations;
 
-/// <summary>Does on this node what operators ask of any node.</summary>
-/// <param name="running">Components, and what is shown beside them.</param>
-/// <param name="countsSince">When its ledger began.</param>
-/// <param name="shards">Null: this node owns none.</param>
-/// <param name="handovers">What this node did with fragments of others; null: it has nothing to do with a
+/// <summary>Executes, on this node, the operator requests that any node's API can send to it.</summary>
+/// <param name="running">Returns the states of the components, and of the other parts that are listed with
+/// them.</param>
+/// <param name="countsSince">When this node's ledger began to count.</param>
+/// <param name="shards">Null if this node owns no shards.</param>
+/// <param name="handovers">The outcomes of other nodes' fragments that this node handled. Null if it uses no
 /// broker.</param>
-/// <param name="writers">Names of the writers that it knows, by id.</param>
-/// <param name="drain">Begins the end of the process, as SIGTERM does.</param>
-/// <param name="searches">Null: this node searches nothing.</param>
+/// <param name="writers">Returns the names of the writers that this node knows, by id.</param>
+/// <param name="drain">Starts a graceful shutdown of the process, as SIGTERM does.</param>
+/// <param name="searches">Null if this node does not serve searches.</param>
 internal sealed class NodeService(
     NodeSelf self, DateTimeOffset countsSince, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
     ISpool spool, IShardOwners? shards, IHandoverLedger? handovers,
@@ -113,7 +114,7 @@ internal sealed class NodeService(
         if (!Enum.TryParse<LedgerGrouping>(wanted.By, ignoreCase: true, out var by))
             return new NodeAnswer($"node {self.Name} cannot group the ledger by {wanted.By}", default);
         var since = DateTimeOffset.FromUnixTimeMilliseconds(wanted.SinceMs);
-        // In this order: what the broker does not hold any more has been noted.
+        // Check the broker before reading the ledger: a fragment that has left the broker is already recorded.
         var empty = wanted.LooksAtBroker && shards is not null ? await shards.CountEmptyAsync(cancel) : null;
         var own = await spool.ReadLedgerAsync(since, cancel);
         var others = handovers?.Read(since) ?? new HandoverRows(since, [], []);
@@ -151,7 +152,7 @@ internal sealed class NodeService(
             : new NodeAnswer($"node {self.Name} has no dead letter {id}", default);
     }
 
-    /// <summary>As much as can be done before the asker stops waiting.</summary>
+    /// <summary>Discards as much of the backlog as possible before the caller's request times out.</summary>
     private async ValueTask<LaneDiscardAnswer> DiscardAsync(DiscardLane wanted, CancellationToken cancel)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancel);

@@ -6,7 +6,7 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations;
 
-/// <summary>The whole cluster at a glance: in a browser, and in a terminal.</summary>
+/// <summary>Registers the two views of the whole cluster: the web UI and <c>weir top</c>.</summary>
 internal sealed class ViewsFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [TopCommand.Create()];

@@ -15,7 +15,7 @@ namespace Weir.Node.Operations.DeadLetters;
 /// <param name="Timestamp">Nanoseconds since the Unix epoch, as text: JSON readers round such numbers.</param>
 internal sealed record DeadLetterEntry(string Timestamp, string Stream, string Line)
 {
-    /// <summary>Structured metadata, written as labels are; null: there is none.</summary>
+    /// <summary>Structured metadata, formatted like a label set. Null if the entry has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Metadata { get; init; }
 
@@ -25,21 +25,21 @@ internal sealed record DeadLetterEntry(string Timestamp, string Stream, string L
 }
 
 /// <summary>A dead letter with a page of its entries.</summary>
-/// <param name="Omitted">Entries behind this page.</param>
-/// <param name="Fault">Why no more of it can be read; "" where all can.</param>
+/// <param name="Omitted">The number of entries after this page.</param>
+/// <param name="Fault">Why the rest of the dead letter cannot be decoded. Empty if all of it is readable.</param>
 internal sealed record DeadLetterContent(
     DeadLetterAnswer Letter, IReadOnlyList<DeadLetterEntry> Entries, int Omitted, string Fault)
 {
-    /// <summary>Bytes of the entries of one answer, and of one line.</summary>
+    /// <summary>The size limit for the entries of one response, and also for a single line.</summary>
     private const int PageBytesMax = 1024 * 1024;
 
-    /// <summary>A refused request of more is damaged: fragments are cut at 1 MiB, or hold one line.</summary>
+    /// <summary>A larger request counts as damaged, because a fragment holds at most 1 MiB or a single line.</summary>
     private const int RequestBytesMax = 64 * 1024 * 1024;
 
     /// <summary>Entries before this page. A node of an older version always answers with the first page.</summary>
     public int From { get; init; }
 
-    /// <param name="from">Entries to pass over.</param>
+    /// <param name="from">The number of entries to skip.</param>
     public static DeadLetterContent Of(string node, StoredDeadLetter stored, int from = 0)
     {
         var page = new Page(Math.Max(from, 0));
@@ -50,7 +50,7 @@ internal sealed record DeadLetterContent(
         };
     }
 
-    /// <returns>The fault.</returns>
+    /// <returns>Why decoding failed, or an empty string on success.</returns>
     private static string Read(DeadLetter letter, Page page)
     {
         var block = letter.Body.Span;
@@ -87,7 +87,7 @@ internal sealed record DeadLetterContent(
         return "";
     }
 
-    /// <returns>Null: there is none.</returns>
+    /// <summary>Formats structured metadata like a label set. Returns null if there is none.</summary>
     public static string? MetadataOf(MetadataReader reader)
     {
         var pairs = new List<Label>();
@@ -99,7 +99,7 @@ internal sealed record DeadLetterContent(
         return Encoding.UTF8.GetString(text.WrittenSpan);
     }
 
-    /// <summary>The line of a record is its JSON, which has its time.</summary>
+    /// <summary>Adds each OTLP record to the page as JSON, which includes the record's timestamp.</summary>
     private static string ReadRecords(OtlpSignal signal, ReadOnlySpan<byte> request, Page page)
     {
         var reader = new ExportRecordReader(request);
@@ -112,7 +112,7 @@ internal sealed record DeadLetterContent(
         return reader.IsMalformed ? "its records are damaged" : "";
     }
 
-    /// <summary>The line of a sample is its value.</summary>
+    /// <summary>Adds each sample to the page, with its series as the stream and its value as the line.</summary>
     private static string ReadSamples(ReadOnlySpan<byte> request, Page page)
     {
         var series = "";
@@ -129,7 +129,7 @@ internal sealed record DeadLetterContent(
         return "";
     }
 
-    /// <param name="before">Entries that earlier pages had.</param>
+    /// <param name="before">The number of entries on earlier pages, which are skipped.</param>
     private sealed class Page(int before)
     {
         private long _bytes;

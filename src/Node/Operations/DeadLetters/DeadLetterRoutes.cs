@@ -14,9 +14,10 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.DeadLetters;
 
-/// <summary>A dead letter as the API answers it.</summary>
-/// <param name="Id">Names it for a resend on its node; the last one of a page is the next page's <c>after</c>.</param>
-/// <param name="Node">The node that keeps it.</param>
+/// <summary>A dead letter as the API returns it.</summary>
+/// <param name="Id">Identifies the dead letter on its node. Pass a page's last id as <c>after</c> to get the next
+/// page.</param>
+/// <param name="Node">The node that stores the dead letter.</param>
 internal sealed record DeadLetterAnswer(
     long Id, string Node, string Destination, string Endpoint, string Tenant, string Reason, int StatusCode,
     string Detail, DateTimeOffset At, int Entries, int LineBytes, DateTimeOffset Oldest, DateTimeOffset Newest)
@@ -32,21 +33,20 @@ internal sealed record DeadLetterAnswer(
     }
 }
 
-/// <summary>What to send again or to discard.</summary>
-/// <param name="Node">The node that keeps them; null: the one that is asked.</param>
+/// <summary>The dead letters that a request resends or discards.</summary>
+/// <param name="Node">The node that stores the dead letters. Null means the node that receives the request.</param>
 internal sealed record ChosenLetters(IReadOnlyList<long> Ids, string? Node = null);
 
-/// <summary><c>/api/v1/deadletters</c>: what endpoints refused for good, on all nodes, and a second try for
-/// it.</summary>
-/// <param name="letters">Those that the broker keeps; null where there is none.</param>
+/// <summary><c>/api/v1/deadletters</c>: lists, shows, resends and discards the dead letters of all nodes.</summary>
+/// <param name="letters">The dead letters in RabbitMQ. Null if there is no broker.</param>
 /// <param name="directories">Null unless this node is a writer of a fleet.</param>
 internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters? letters, Directories? directories)
     : IAdminRoutes
 {
-    /// <summary>Stands for a node where the broker keeps the letter.</summary>
+    /// <summary>The node name that the API uses for dead letters stored in RabbitMQ.</summary>
     public const string Broker = "@broker";
 
-    /// <summary>Dead letters in one answer.</summary>
+    /// <summary>The maximum number of dead letters in one response.</summary>
     public const int LettersMax = 1000;
 
     public void Map(IEndpointRouteBuilder routes)
@@ -105,8 +105,8 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
         await AdminServer.JsonAsync(context, Page(found, limit));
     }
 
-    /// <summary>In the order of ids, whatever the node, so that the last one begins the next page; a page is not cut
-    /// between letters of one id.</summary>
+    /// <summary>Sorts the dead letters of all nodes by id and cuts them to a page. The next page starts after the last
+    /// id, so letters with the same id stay together even if that exceeds the limit.</summary>
     private static List<DeadLetterAnswer> Page(List<DeadLetterAnswer> found, int limit)
     {
         var letters = found.OrderBy(letter => letter.Id).ThenBy(letter => letter.Node, StringComparer.Ordinal).ToList();
@@ -131,7 +131,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
             ? DeadLetterContent.Of(Broker, found, from) : null);
     }
 
-    /// <summary>Hosts know endpoints only by opaque names.</summary>
+    /// <summary>Replaces the opaque name by which a host knows the endpoint with its real name.</summary>
     private DeadLetterAnswer NameEndpoint(DeadLetterAnswer letter)
     {
         var name = directories?.Reveal(letter.Endpoint)?.Name;
@@ -144,7 +144,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
         return content with { Letter = NameEndpoint(content.Letter) };
     }
 
-    /// <param name="ask">Null: there is no such letter.</param>
+    /// <param name="ask">Queries the broker. Returns null if the dead letter does not exist.</param>
     private static async Task AskBrokerAsync(HttpContext context, Func<Task<object?>> ask)
     {
         try
@@ -170,8 +170,8 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
         context, ids => new Request { DiscardDeadLetters = new DiscardDeadLetters { Ids = { ids } } },
         async (broker, ids) => new DiscardAnswer(await broker.DiscardAsync([.. ids], context.RequestAborted)));
 
-    /// <param name="request">What a node is asked that keeps them.</param>
-    /// <param name="ask">What is done where the broker keeps them.</param>
+    /// <param name="request">Creates the request for dead letters that a node stores.</param>
+    /// <param name="ask">Performs the action on dead letters that the broker stores.</param>
     private async Task SteerAsync(
         HttpContext context, Func<IReadOnlyList<long>, Request> request,
         Func<IBrokerDeadLetters, IReadOnlyList<long>, Task<object?>> ask)

@@ -9,12 +9,12 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.DeadLetters;
 
-/// <summary><c>weir deadletters</c> lists what endpoints refused for good, on all nodes and in the broker; <c>show</c>
-/// prints one, <c>resend</c> tries it again, <c>discard</c> removes it.</summary>
-/// <remarks>All ask a running node: the spool has one writer.</remarks>
+/// <summary><c>weir deadletters</c> lists the dead letters of all nodes and of the broker. Its subcommands <c>show</c>,
+/// <c>resend</c> and <c>discard</c> act on selected ones.</summary>
+/// <remarks>Every subcommand calls a running node, because only one process may write to the spool.</remarks>
 internal static class DeadLettersCommand
 {
-    /// <summary>Ids in one request.</summary>
+    /// <summary>The maximum number of ids in one resend or discard request.</summary>
     private const int SteeredMax = 500;
 
     private const string Resend = "resend";
@@ -83,7 +83,8 @@ internal static class DeadLettersCommand
         return ExitCodes.Done;
     }
 
-    /// <summary>Of many nodes whose dead letters have the same cause, a terminal gets the first few.</summary>
+    /// <summary>Selects the rows to print. If many nodes have dead letters with the same cause, a terminal shows only
+    /// the first few nodes.</summary>
     internal static List<DeadLetterAnswer> SelectShown(List<DeadLetterAnswer> letters, Screen screen)
     {
         var oldestFirst = letters.OrderBy(letter => letter.At).ToList();
@@ -94,7 +95,8 @@ internal static class DeadLettersCommand
         return oldestFirst.FindAll(letter => !omitted.Contains(letter));
     }
 
-    /// <summary>A long list hides the few letters with another cause.</summary>
+    /// <summary>Prints totals by cause if there are several causes, because a rare one is easy to miss in a long
+    /// list.</summary>
     internal static void PrintCauses(List<DeadLetterAnswer> letters, Screen screen)
     {
         var causes = letters.GroupBy(letter => Rejections.Classify(letter.Tenant, letter.Reason, letter.Detail))
@@ -134,7 +136,7 @@ internal static class DeadLettersCommand
         return ExitCodes.Done;
     }
 
-    /// <param name="act">Does it to letters of one node; gives how many there were.</param>
+    /// <param name="act">Resends or discards dead letters of one node, and returns their number.</param>
     private static Command Steer(
         string name, string help, Option<string?> node, AdminClient.Options options,
         Func<AdminClient, ChosenLetters, CancellationToken, Task<int>> act, Func<int, object> answerOf)
@@ -173,8 +175,8 @@ internal static class DeadLettersCommand
         return command;
     }
 
-    /// <param name="person">Null if nobody is asked.</param>
-    /// <exception cref="AdminRefusalException">The person has declined.</exception>
+    /// <param name="person">The input for the user's confirmation. Null to warn without asking.</param>
+    /// <exception cref="AdminRefusalException">The user declined.</exception>
     internal static async Task WarnOfDuplicatesAsync(
         List<DeadLetterAnswer> letters, TextReader? person, TextWriter errors, CancellationToken cancel)
     {

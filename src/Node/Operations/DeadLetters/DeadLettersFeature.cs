@@ -4,7 +4,7 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.DeadLetters;
 
-/// <summary>What endpoints refused for good.</summary>
+/// <summary>Registers the command and the API for dead letters.</summary>
 internal sealed class DeadLettersFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [DeadLettersCommand.Create()];

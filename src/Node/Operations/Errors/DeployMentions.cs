@@ -4,21 +4,22 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Errors;
 
-/// <summary>A list of errors can be limited to some nodes or streams, and older nodes read only a part of their
-/// history. It may name a deploy only if no stored line shows the error earlier, so this reads the whole history of the
-/// services in question. Any thread.</summary>
+/// <summary>Verifies that an error really first appeared after the deploy that the list names. A list can be limited to
+/// some nodes or streams, and older nodes read only part of their history, so this class reads the whole history of the
+/// affected services. Thread-safe.</summary>
 internal sealed class DeployMentions(TimeProvider time)
 {
     private const int VerdictsMax = 10_000;
 
-    /// <summary>The web UI repeats its request, which must not read whole stores each time.</summary>
+    /// <summary>How long a verdict is cached. The web UI repeats its request, which must not read whole stores each
+    /// time.</summary>
     private static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(10);
 
     private readonly ConcurrentDictionary<Onset, Verdict> _verdicts = new();
 
     /// <param name="readAllAsync">Lists the errors that match a filter, with their first times in all stored lines.
     /// </param>
-    /// <returns>The errors, without the deploys that came after their first entry.</returns>
+    /// <returns>The errors, with <c>Deploy</c> cleared unless the whole history confirms it.</returns>
     public async Task<IReadOnlyList<ErrorAnswer>> VerifyAsync(
         IReadOnlyList<ErrorAnswer> errors, Func<string, Task<IReadOnlyList<ErrorAnswer>>> readAllAsync)
     {

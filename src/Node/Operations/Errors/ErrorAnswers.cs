@@ -8,11 +8,11 @@ namespace Weir.Node.Operations.Errors;
 /// <param name="Count">Entries in the period.</param>
 /// <param name="PreviousCount">Entries before the period, as far as they were read.</param>
 /// <param name="Trend">Stored entries in equal parts of the period.</param>
-/// <param name="FirstMs">Since the Unix epoch. It can be before the period.</param>
+/// <param name="FirstMs">When the error was first seen, in Unix milliseconds. It can be before the period.</param>
 /// <param name="Change">"new", "growing" or "".</param>
-/// <param name="Hosts">Only if one kind was requested, as is the entry.</param>
-/// <param name="Entry">The latest, with all its lines as one.</param>
-/// <param name="Silence">The id of a silence that covers it.</param>
+/// <param name="Hosts">Counts by host. Set only if the request was for a single kind.</param>
+/// <param name="Entry">The latest entry, with its lines joined. Set only if the request was for a single kind.</param>
+/// <param name="Silence">The id of a silence that covers this kind, if any.</param>
 internal sealed record ErrorAnswer(
     string Id, string Service, string Tenant, string Title, string Level, long Count, long PreviousCount, long[] Trend,
     long FirstMs, long LastMs, string Change,
@@ -32,11 +32,12 @@ internal sealed record ErrorAnswer(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? File { get; init; }
 
-    /// <summary>The host of that file.</summary>
+    /// <summary>The host that has <see cref="File"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
 
-    /// <summary>The time in its latest line, if all its entries were already old when their file was read.</summary>
+    /// <summary>The time written in the latest line, in Unix milliseconds. Set only if all entries of this kind were
+    /// already old when their file was read.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? WrittenMs { get; init; }
 
@@ -47,13 +48,15 @@ internal sealed record ErrorAnswer(
 
 internal sealed record ErrorHost(string Name, long Count);
 
-/// <param name="Count">All entries of the period, listed or not, as are the kinds.</param>
+/// <param name="Count">The number of error entries in the period. Like <c>Kinds</c>, it includes the kinds that are not
+/// listed.</param>
 /// <param name="FromMs">Where the period and the trend begin, since the Unix epoch.</param>
 /// <param name="StoredFromMs">The time of the oldest stored line; null if there is none.</param>
 internal sealed record ErrorsAnswer(
     IReadOnlyList<ErrorAnswer> Errors, long Count, int Kinds, long FromMs, long StepMs, long? StoredFromMs,
     PatternBasis Basis)
 {
-    /// <summary>Nodes that send lines which no store gets. Only a live sample finds their errors.</summary>
+    /// <summary>The number of nodes whose lines reach no embedded store. Only a live sample finds their
+    /// errors.</summary>
     public int UnstoredNodes { get; init; }
 }

@@ -3,7 +3,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Operations.Errors;
 
-/// <summary>In the order of the list.</summary>
+/// <summary>How a kind of error has changed. The list of errors is sorted in this order.</summary>
 internal enum ErrorChange { New, Growing, None, Old }
 
 /// <summary>Decides whether a kind of error is new or growing.</summary>
@@ -12,26 +12,29 @@ internal static class ErrorChanges
     /// <summary>How long a kind must have been absent from the stored lines to be new, ns.</summary>
     private const long AbsenceMin = 3600 * UnixNanoseconds.PerSecond;
 
-    /// <summary>The end of the trend that is compared with the time before it: two hours of a day.</summary>
+    /// <summary>The number of final trend buckets that are compared with the earlier time. For a period of one day,
+    /// they cover two hours.</summary>
     private const int RecentBuckets = 2;
 
-    /// <summary>A kind has stopped after a pause of this length, ns, and of this many times its usual pause.</summary>
+    /// <summary>A kind has stopped if it has been absent for both <c>PauseMin</c> nanoseconds and <c>PauseFactor</c>
+    /// times its usual interval.</summary>
     private const long PauseMin = 180 * UnixNanoseconds.PerSecond, PauseFactor = 4;
 
     private const int GrowthFactorMin = 2;
 
-    /// <summary>Fewer additional entries occur by chance.</summary>
+    /// <summary>The minimum number of additional entries that counts as growth. Fewer can occur by chance.</summary>
     private const int GrowthMin = 10;
 
-    /// <summary>The time before a span must be at least this share of it for a comparison.</summary>
+    /// <summary>A time span is compared with the history before it only if that history is at least this fraction of
+    /// its length.</summary>
     private const double ComparedShareMin = 0.1;
 
     /// <param name="readFrom">From this time on, the stores that have the kind were read in full, ns.</param>
-    /// <param name="from">The period, ns.</param>
+    /// <param name="from">The start of the period, in Unix nanoseconds.</param>
     public static ErrorChange Of(ErrorKind kind, long readFrom, long from, long to)
     {
         if (kind.IsOld) return ErrorChange.Old;
-        // The trend holds stored entries only, and a live sample has no past.
+        // The trend counts only stored entries. A live sample has no history to compare with.
         var stored = kind.Trend.Sum(count => (double)count);
         if (stored == 0) return ErrorChange.None;
         if (kind.PreviousCount == 0 && Math.Max(kind.First, from) - readFrom >= AbsenceMin) return ErrorChange.New;

@@ -15,14 +15,15 @@ namespace Weir.Node.Operations.Errors;
 /// <summary>Prints kinds of errors. Notes go to stderr, so stdout can be piped.</summary>
 internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson, ServiceNames names)
 {
-    /// <summary>A shorter term of hexadecimal digits is more likely a number or a word.</summary>
+    /// <summary>The minimum length of a filter that is treated as a truncated id. Fewer hexadecimal digits are more
+    /// likely a number or a word.</summary>
     private const int CutIdLengthMin = 6;
 
-    /// <summary>Of a row in a terminal, without the service.</summary>
+    /// <summary>The width of a terminal row without its service column.</summary>
     private const int OtherColumnsWidth = 71;
 
-    /// <param name="id">Null for the list.</param>
-    /// <param name="filter"><c>{}</c> for none.</param>
+    /// <param name="id">The id of the kind to print in detail, or null to print the list.</param>
+    /// <param name="filter">The user's filter, or <c>{}</c> if there is none.</param>
     /// <returns>The exit code.</returns>
     public int Print(ErrorsAnswer answer, string? id, string filter)
     {
@@ -37,7 +38,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         return PatternPrinter.PrintNotes(screen, errors, answer.Basis, exitCode);
     }
 
-    /// <summary>A mistyped filter must not read as an all-clear.</summary>
+    /// <summary>Explains an empty result, so that a mistyped filter is not mistaken for an absence of errors.</summary>
     private string ExplainNothing(string? id, string filter)
     {
         if (id is not null)
@@ -66,7 +67,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         var isTerminal = screen.Width is not null;
         var width = answer.Errors.Max(kind => Math.Max("SERVICE".Length, NameService(kind).Length));
         var trendWidth = !isTerminal && answer.Errors.Any(kind => kind.Silence is not null) ? 21 : 20;
-        // `weir errors ID` has the first time too.
+        // A narrow terminal omits the FIRST column. `weir errors ID` still shows that time.
         var showsFirst = !(screen.Width < width + OtherColumnsWidth);
         string Row(string id, string service, string count, string trend, string first, string last, string title) =>
             $"{id,-12}  {service.PadRight(width)}  {count,7}  {trend.PadRight(trendWidth)}  "
@@ -139,7 +140,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
     {
         screen.WriteLine();
         using var plain = PlainText.StripColours(Encoding.UTF8.GetBytes(entry.Line));
-        // A trace in a field of a record is unreadable with its escapes.
+        // A stack trace in a field of a structured line is unreadable until it is unescaped.
         using var unescaped = PlainText.Unescape(plain.Bytes);
         var hasTrace = LineShape.Read(plain.Bytes).IsRecord && unescaped.Bytes.Contains((byte)'\n');
         var text = Encoding.UTF8.GetString(hasTrace ? unescaped.Bytes : plain.Bytes);

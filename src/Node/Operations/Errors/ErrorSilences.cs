@@ -6,7 +6,7 @@ using Weir.Routing.Expressions.Fingerprints;
 namespace Weir.Node.Operations.Errors;
 
 /// <summary>Applies the silences of alerts to the list of errors.</summary>
-/// <param name="silences">By id; null if the node has no alerts.</param>
+/// <param name="silences">The silences by id. Null if the node has no alerting.</param>
 internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? silences, long nowMs)
 {
     private const string Service = "service";
@@ -15,7 +15,8 @@ internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? 
     public string? Find(ErrorKind kind) =>
         silences?.FirstOrDefault(one => one.Value.EndsAt > nowMs && Covers(one.Value, kind)).Key;
 
-    /// <summary>A silence for one alert of a service says nothing about its errors.</summary>
+    /// <summary>Whether the silence applies to this kind of error. A silence for a single alert of a service does not
+    /// cover the service's errors.</summary>
     private static bool Covers(SilenceRecord silence, ErrorKind kind)
     {
         var namesKind = silence.Matchers.ContainsKey(ErrorKindId.Field);

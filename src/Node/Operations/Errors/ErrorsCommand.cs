@@ -6,7 +6,7 @@ using Weir.Routing.Expressions.Fingerprints;
 
 namespace Weir.Node.Operations.Errors;
 
-/// <summary><c>weir errors</c>: each cause of an error once, and the latest entry of one of them.</summary>
+/// <summary><c>weir errors</c> lists errors grouped by their cause, or shows the latest entry of one kind.</summary>
 internal sealed class ErrorsCommand
 {
     private readonly AdminClient.Options _asking = new();

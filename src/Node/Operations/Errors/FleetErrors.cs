@@ -15,13 +15,13 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Errors;
 
-/// <summary>Merges the kinds of errors of all nodes for one request. The counts of a live sample stay as they are,
+/// <summary>Merges the kinds of errors of all nodes for one request. The counts of a live sample are not extrapolated,
 /// because one error in five seconds says nothing about a day.</summary>
 internal sealed class FleetErrors(
     Participation cluster, GroupingRequest request, TimeProvider time, NodeAttribution attribution, NodeNames names)
     : FleetGrouping(cluster, request, time)
 {
-    /// <summary>Kinds of all nodes together, about 30 MB.</summary>
+    /// <summary>The limit on the merged kinds of all nodes, which then use about 30 MB.</summary>
     private const int KindsMax = 50_000;
 
     private readonly Dictionary<ErrorKey, Merged> _kinds = [];
@@ -31,7 +31,8 @@ internal sealed class FleetErrors(
     private long _latestStart; // of the store that has the shortest history
     private bool _hasUnreadHistory;
 
-    /// <summary>Gets a time in milliseconds. Null for a reader that sees no containers.</summary>
+    /// <summary>Reads the deploys since a time in Unix milliseconds. Null if the caller may not see
+    /// containers.</summary>
     public Func<long, Task<IDeployHistory>>? ReadDeploysAsync { get; init; }
 
     protected override string Command => "errors";
@@ -69,7 +70,8 @@ internal sealed class FleetErrors(
             HasStored ? ToMilliseconds(Oldest) : null, basis) { UnstoredNodes = Uncovered.Count };
     }
 
-    /// <summary>A store without errors has lines all the same, and needs no sample.</summary>
+    /// <summary>Validates a node's answer and returns the time that it covers. A store that has lines but no errors
+    /// needs no live sample.</summary>
     protected override GroupCoverage? FindCoverage(SearchPart answer, bool isSample)
     {
         if (answer.Errors is not { Kinds.Count: <= ErrorGrouping.KindsMax, Unlisted: >= 0, Oldest: >= 0 } part
@@ -110,11 +112,13 @@ internal sealed class FleetErrors(
         }
     }
 
-    /// <summary>A node of 0.9.0 sends the pod of the first entry, and no workload.</summary>
+    /// <summary>Derives the display name for a node of 0.9.0, which sends the first entry's pod but no
+    /// workload.</summary>
     private static string NameOlder(ErrorKind kind) =>
         PodNames.FindWorkload(kind.FirstOrigin?.Pod ?? "", kind.FirstOrigin?.Host ?? "") ?? kind.Service;
 
-    /// <summary>Makes one row of the kinds that differ only in data. Each node has seen only some of them.</summary>
+    /// <summary>Merges the kinds whose messages differ only in variable data. A single node cannot do this, because it
+    /// has seen only some of the variants.</summary>
     private void MergeData()
     {
         var data = new DataWords();
@@ -140,8 +144,9 @@ internal sealed class FleetErrors(
         }
     }
 
-    /// <summary>A kind without words of its own has the id of its family. Its details must agree with its row in the
-    /// list, so the id stands for the family only if there is no such kind.</summary>
+    /// <summary>Merges the kinds that matched the requested id only through their family. A kind without words of its
+    /// own has the id of its family. If such a kind exists, the related ones are left out, so that its details agree
+    /// with its row in the list.</summary>
     private void MergeRelated(bool showsDetails)
     {
         var tenantsWithKind = _kinds.Keys.Where(key => !key.IsRelated).Select(key => key.Tenant).ToHashSet();
@@ -157,7 +162,8 @@ internal sealed class FleetErrors(
         if (hasOmitted) Notes.Add("A search for this id also finds similar kinds, which are not counted here.");
     }
 
-    /// <summary>Lines without a scope, as from an older node, join the only scope of their service.</summary>
+    /// <summary>Assigns kinds without a scope, such as those from an older node, to their service's scope if it has
+    /// exactly one.</summary>
     private void MergeUnscoped()
     {
         foreach (var rows in _kinds.Values.ToLookup(row => (row.Kind.Tenant, row.Kind.Service)))
@@ -173,8 +179,8 @@ internal sealed class FleetErrors(
         }
     }
 
-    /// <summary>Workloads with one application label share their ids, so the namespace alone selects too much.
-    /// </summary>
+    /// <summary>Gives each workload its own scope filter where several share an application label. They have the same
+    /// error ids, so the namespace alone would select too much.</summary>
     private void SeparateWorkloads()
     {
         var scoped = _kinds.Values.Select(row => row.Kind).Where(kind => kind.Scope is not null);
@@ -238,7 +244,8 @@ internal sealed class FleetErrors(
         foreach (var (host, count) in kind.Hosts) sum.AddHost(host.Length > 0 ? host : names.Of(node.Id), count);
     }
 
-    /// <summary>The result is partial, so that a store with only old lines gives no all-clear.</summary>
+    /// <summary>Marks the result as partial if lines bypass a node's store. Otherwise a store with only old lines would
+    /// suggest that there are no errors.</summary>
     private PatternBasis MarkBypassed(PatternBasis basis)
     {
         var nodes = Misleading.Select(node => names.Of(node.Id)).Order(StringComparer.Ordinal).ToList();
@@ -296,7 +303,7 @@ internal sealed class FleetErrors(
 
     private sealed class Merged(Member node)
     {
-        /// <summary>The first that has reported the kind.</summary>
+        /// <summary>The first node that reported the kind.</summary>
         public Member Node => node;
 
         public ErrorKind Kind { get; } = new();

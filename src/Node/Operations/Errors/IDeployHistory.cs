@@ -10,7 +10,8 @@ internal delegate Task<IDeployHistory> DeployReader(
 /// <summary>Knows which deploy came before an error.</summary>
 internal interface IDeployHistory
 {
-    /// <param name="readFrom">From this time on, the lines of its service were read in full, ns.</param>
+    /// <param name="readFrom">The time from which the lines of the kind's service were read in full, in Unix
+    /// nanoseconds.</param>
     /// <returns>Null unless the kind was first seen shortly after a deploy, and lines from before that were read.
     /// </returns>
     string? DescribeOnset(ErrorKind kind, long readFrom);

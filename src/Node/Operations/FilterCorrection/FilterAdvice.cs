@@ -1,8 +1,8 @@
 namespace Weir.Node.Operations.FilterCorrection;
 
 /// <summary>Why a filter does not mean what its author probably meant, and the filter that does.</summary>
-/// <param name="Code">The first mistake. Stable across releases.</param>
-/// <param name="Terms">Of the corrected filter, or one LogQL query. Empty if there is no equivalent.</param>
+/// <param name="Code">Identifies the first mistake found. Codes are stable across releases.</param>
+/// <param name="Terms">The terms of the corrected filter, or one LogQL query. Empty if there is no equivalent.</param>
 internal sealed record FilterAdvice(string Code, string Reason, IReadOnlyList<string> Terms)
 {
     public const string Operator = "operator";

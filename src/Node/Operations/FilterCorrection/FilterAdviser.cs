@@ -5,16 +5,18 @@ namespace Weir.Node.Operations.FilterCorrection;
 /// <summary>Corrects a filter that is written for another log viewer. The commands and the API both use it.</summary>
 internal sealed class FilterAdviser(IFilterEvidence evidence)
 {
-    /// <summary>For all lookups of evidence together.</summary>
+    /// <summary>The time limit for all lookups of evidence together.</summary>
     public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(4);
 
-    /// <summary>Otherwise text such as <c>or</c> and <c>$HOME</c> may be meant literally.</summary>
+    /// <summary>Whether the filter matched no lines. If it matched some, text such as <c>or</c> and <c>$HOME</c> may be
+    /// meant literally.</summary>
     public bool FoundNothing { get; init; }
 
     /// <summary>Looks for the names of services and fields even if the filter has found lines.</summary>
     public bool AlwaysChecksNames { get; init; }
 
-    /// <summary>Terms that the filter only narrows, such as those of a service's page.</summary>
+    /// <summary>Fixed terms that apply in addition to the filter, such as those of a service's page in the web
+    /// UI.</summary>
     public string Within { get; init; } = "";
 
     /// <returns>Null if the filter has no known mistake. A corrected filter is always valid.</returns>

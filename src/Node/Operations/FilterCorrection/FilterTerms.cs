@@ -4,8 +4,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Operations.FilterCorrection;
 
-/// <param name="Name">"" for a word or a phrase, as is the sign.</param>
-/// <param name="Value">Without its quotes.</param>
+/// <param name="Name">The field name. For a word or a phrase, both the name and the sign are empty.</param>
+/// <param name="Value">The value without its quotes.</param>
 internal sealed record TypedTerm(bool IsNegated, string Name, string Sign, string Value, bool IsQuoted);
 
 /// <summary>Reads and writes terms as text. Unlike the parser, it accepts an invalid filter.</summary>

@@ -29,8 +29,9 @@ internal sealed class HiddenFieldCorrection(IFilterEvidence evidence, QueryCorre
 
     private static bool IsExclusion(TypedTerm term) => term.IsNegated != term.Sign.StartsWith('!');
 
-    /// <param name="excludes">Whether the test rejects the term's value, whatever the term does.</param>
-    /// <returns>The label filter of LogQL for the extracted field; null for other terms.</returns>
+    /// <param name="excludes">True for a filter that rejects the term's value, false for one that selects it. The
+    /// term's own negation is ignored.</param>
+    /// <returns>The LogQL label filter for the extracted field, or null if the term cannot be translated.</returns>
     private static string? CreateTest(TypedTerm term, bool excludes)
     {
         var isLabelName = term.Name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
@@ -50,14 +51,14 @@ internal sealed class HiddenFieldCorrection(IFilterEvidence evidence, QueryCorre
 
     private static string CreateStages(TypedTerm term, string parser, bool excludes)
     {
-        // Only lines with a plain value are worth parsing.
+        // If the value is plain text, a line filter skips the lines without it before they are parsed.
         var isPlain = !excludes && term.Sign is ("=" or "!=") && term.Value.All(char.IsAsciiLetterOrDigit);
         var word = isPlain ? $"|= \"{term.Value}\" " : "";
         return $"{word}| {parser} {GetAlias(term)}=\"{term.Name}\" | {CreateTest(term, excludes)}";
     }
 
-    /// <summary>Whether the term tests a label, and seems to have missed its aim. An exclusion has if it excludes all
-    /// lines or none.</summary>
+    /// <summary>Whether the term tests a label but was probably meant for a field. An exclusion is suspect if it
+    /// excludes all lines or none, and any other term if the search found nothing.</summary>
     private async Task<bool> IsSuspectAsync(TypedTerm term, string text)
     {
         if (!IsExclusion(term)) return foundNothing && await IsLabelAsync(term.Name);

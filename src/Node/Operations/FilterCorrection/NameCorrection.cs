@@ -2,12 +2,12 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.FilterCorrection;
 
-/// <summary>Corrects terms that are searched as text, but were probably meant to select: <c>api</c> and
-/// <c>level:error</c>. For one filter.</summary>
+/// <summary>Corrects terms that are searched as text but were probably meant to select a service or a field, such as
+/// <c>api</c> and <c>level:error</c>. An instance serves one filter.</summary>
 /// <param name="within">See <see cref="FilterAdviser.Within"/>.</param>
 internal sealed class NameCorrection(IFilterEvidence evidence, bool foundNothing, string within)
 {
-    /// <summary>The labels that say where a line was written, in the order in which people mean them.</summary>
+    /// <summary>The labels that say where a line was written, with the most likely meaning first.</summary>
     private static readonly string[] Origins =
         ["service", "container", "container_name", "unit", "pod", "app", "job", "host"];
 
@@ -50,7 +50,7 @@ internal sealed class NameCorrection(IFilterEvidence evidence, bool foundNothing
         return combined;
     }
 
-    /// <returns>Null unless the term is NAME=WORD, or has several words as alternatives.</returns>
+    /// <returns>The field name of a term such as NAME=WORD or NAME=A|B. Null for any other term.</returns>
     private static string? GetField(string term)
     {
         if (term.Split('=') is not [var name, var value]) return null;
@@ -104,7 +104,7 @@ internal sealed class NameCorrection(IFilterEvidence evidence, bool foundNothing
         /// <summary>Terms that exclude other services with the same name.</summary>
         public string[] Scope { get; init; } = [];
 
-        /// <summary>Set instead of a term.</summary>
+        /// <summary>The node to search. If set, the correction has no term.</summary>
         public string? Node { get; init; }
     }
 }

@@ -2,12 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Node.Operations.FilterCorrection;
 
-/// <summary>Translates AND, OR and NOT, which a filter takes for words.</summary>
+/// <summary>Translates AND, OR and NOT, which a filter would search for as ordinary words.</summary>
 internal static partial class OperatorCorrection
 {
     private const string Reason = "AND, OR and NOT are searched as words.";
 
-    /// <param name="ignoresCase">Never applies to NOT, because <c>not found</c> is ordinary text.</param>
+    /// <param name="ignoresCase">Whether lower-case <c>and</c> and <c>or</c> are operators too. NOT must always be
+    /// upper case, because <c>not found</c> is ordinary text.</param>
     public static FilterAdvice? Correct(IReadOnlyList<string> terms, bool ignoresCase)
     {
         var corrected = new List<string>();
@@ -30,7 +31,7 @@ internal static partial class OperatorCorrection
         return corrected.Count == terms.Count ? null : new FilterAdvice(FilterAdvice.Operator, Reason, corrected);
     }
 
-    /// <returns>One term that matches either; null if there is none.</returns>
+    /// <returns>One term that matches either of the two, or null if they cannot be combined.</returns>
     private static string? JoinAlternatives(string first, string second)
     {
         var left = Alternative().Match(first.Contains(')') ? first : GroupStart().Replace(first, ""));

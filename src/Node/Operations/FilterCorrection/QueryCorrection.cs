@@ -11,7 +11,7 @@ internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<st
 {
     public bool IsNarrowed => within.Count > 0;
 
-    /// <summary>Also true for stages without a selector.</summary>
+    /// <summary>Whether the filter looks like LogQL, including pipeline stages without a selector.</summary>
     public static bool IsLogQl(string filter) => filter is ['{', ..] or ['|' or '!', '=' or '~', ..] or ['|', ' ', ..];
 
     /// <summary>Adds the selector that a query lacks.</summary>
@@ -30,7 +30,8 @@ internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<st
         return new FilterAdvice(FilterAdvice.LogQl, reason, ["{" + matchers + separator + rest]) { IsQuery = true };
     }
 
-    /// <returns>Null if a field is neither a label nor the level.</returns>
+    /// <returns>A LogQL query for the field terms and stages. Null if a field is neither a label nor the
+    /// level.</returns>
     public async Task<string?> CreateAsync(IReadOnlyList<string> fields, string stages)
     {
         var ofLevel = fields.Where(term => FilterTerms.TryParse(term)?.Levels < LogFilter.AllLevels).ToList();
@@ -53,7 +54,8 @@ internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<st
         return term.Name + term.Sign + LogFilter.Quote(term.Value);
     }
 
-    /// <summary>The name can also be that of a unit or a workload, and can begin with a scope.</summary>
+    /// <summary>Returns the label matchers for a service name, or null if the line's labels do not explain it. The name
+    /// can also be a unit or a workload, and can begin with a scope.</summary>
     private static string? SelectService(string name, MatchingLine line)
     {
         if (line.Service == name) return $"{ServiceName.Name}={LogFilter.Quote(name)}";
@@ -74,7 +76,8 @@ internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<st
         return $"{PodLabels.Pod}=~{LogFilter.Quote(RegexLiteral.Of(name) + suffix)}";
     }
 
-    /// <returns>The matchers of a selector; null if a term has none.</returns>
+    /// <returns>The label matchers of a selector. Null if no line matches the terms, or a term cannot be
+    /// translated.</returns>
     private async Task<string?> TranslateAsync(IReadOnlyList<string> terms)
     {
         if (terms.Count == 0) return "";

@@ -63,8 +63,8 @@ internal static partial class RegexCorrection
 
     private static string WriteWord(string word) => string.Join(@"\S*", word.Split('*').Select(RegexLiteral.Of));
 
-    /// <summary>Only syntax that is rare in log lines: <c>[error]</c>, <c>$HOME</c> and <c>C:\data</c> are text.
-    /// </summary>
+    /// <summary>Matches only regex syntax that is rare in log lines. <c>[error]</c>, <c>$HOME</c> and <c>C:\data</c>
+    /// count as text.</summary>
     [GeneratedRegex("""
         [.\])][*+] | ^\^ | .\$$ | ^\(\?i\) | ^\\b | \\[dsw](?![a-z]{3}) | \\[.\[(]
         | \[\^?(?:\w-\w)+\] | [\w\].]\{\d+,?\d*\} | \([^()|]+\|[^()]+\) | \d\.\.$ | \b\d+\[\d+\]

@@ -5,7 +5,7 @@ namespace Weir.Node.Operations.FilterCorrection;
 /// <summary>Translates the alternatives of grep, and the comparisons and ranges of SQL and Lucene.</summary>
 internal static partial class SyntaxCorrection
 {
-    /// <summary>Each pattern matches quoted text first, so that it stays as it is.</summary>
+    /// <summary>The first alternative of each pattern. It matches quoted text, which is left unchanged.</summary>
     private const string Quoted = """(?<quoted>"(?:[^"\\]|\\.)*"|`[^`]*`)|""";
 
     public static FilterAdvice? Correct(string filter, bool foundNothing)

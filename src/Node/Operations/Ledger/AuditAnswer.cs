@@ -5,18 +5,21 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>How what endpoints have differs from what they were sent.</summary>
-/// <param name="Streams">Those that were compared.</param>
-/// <param name="Lines">Those that were compared, once for each endpoint.</param>
+/// <summary>The result of an audit: how the lines in the endpoints differ from the lines sent to them.</summary>
+/// <param name="Streams">The number of streams that were compared.</param>
+/// <param name="Lines">The number of lines that were compared, counted once for each endpoint.</param>
 /// <param name="Problems">What could not be compared, and why.</param>
-/// <param name="DepartedLines">Delivered by departed hosts, in any stream. They cannot be compared.</param>
-/// <param name="HiddenLines">Not found, but too old for Loki to show them before it has flushed them.</param>
-/// <param name="AskAgainAt">When all of those are visible; null if there are none.</param>
-/// <param name="OlderNodes">Nodes whose lines are left out if they are dated before the period.</param>
-/// <param name="OverdueLines">Not compared, because the time ran out.</param>
-/// <param name="CountedLines">Compared by their count, and not by their timestamps. Null if unknown.</param>
-/// <param name="OpenLines">Not compared, because they cannot be told from lines that were read later.</param>
-/// <param name="SharedLines">Not compared, because departed hosts seem to have sent to the same streams.</param>
+/// <param name="DepartedLines">Lines that departed hosts delivered, in any stream. They cannot be compared.</param>
+/// <param name="HiddenLines">Lines that were not found, but are so old that Loki shows them only after it has flushed
+/// them.</param>
+/// <param name="AskAgainAt">When all hidden lines will be visible. Null if there are none.</param>
+/// <param name="OlderNodes">The number of older nodes, which do not report lines dated before the period.</param>
+/// <param name="OverdueLines">Lines that were not compared because the time ran out.</param>
+/// <param name="CountedLines">Lines that were compared only by count, not by timestamp. Null if unknown.</param>
+/// <param name="OpenLines">Lines that were not compared because they cannot be distinguished from lines read
+/// later.</param>
+/// <param name="SharedLines">Lines that were not compared because departed hosts seem to have sent to the same
+/// streams.</param>
 internal sealed record AuditAnswer(
     DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
     IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null,
@@ -25,8 +28,8 @@ internal sealed record AuditAnswer(
     /// <summary>The entries of <see cref="Problems"/> that each name one absent node.</summary>
     public IReadOnlyList<string> Absences { get => field ?? []; init; }
 
-    /// <param name="results">Of each endpoint and tenant.</param>
-    /// <param name="problems">Including those of the results.</param>
+    /// <param name="results">One result for each endpoint and tenant.</param>
+    /// <param name="problems">All problems of the audit, including those in the results.</param>
     public static AuditAnswer Create(
         DateTimeOffset since, DateTimeOffset until, IReadOnlyList<AuditResult> results, IEnumerable<string> problems)
     {

@@ -8,12 +8,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary><c>weir audit</c> asks endpoints whether they have what they were sent.</summary>
+/// <summary><c>weir audit</c> checks that the endpoints have all lines that were sent to them.</summary>
 internal static class AuditCommand
 {
     private const string ClearLine = "\r\e[K";
 
-    /// <summary>Progress events come every 2 s, and a log gets a line for one of this many.</summary>
+    /// <summary>Progress events arrive every 2 s. If the output is not a terminal, only every fifth is
+    /// printed.</summary>
     private const int EventsPerLogLine = 5;
 
     /// <summary>Loki keeps recent lines in its ingesters, where no retention applies.</summary>
@@ -162,6 +163,6 @@ internal static class AuditCommand
         }
     }
 
-    /// <returns>"-" for none, so that a column without any is left out on a terminal.</returns>
+    /// <returns>The count, or "-" for zero, so that a terminal omits a column that has only zeros.</returns>
     private static string Some(long count) => count == 0 ? "-" : Readable.Count(count);
 }

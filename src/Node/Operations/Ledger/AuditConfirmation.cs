@@ -9,10 +9,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>Ends the status's report of unverified lines once an audit has found them.</summary>
+/// <summary>Clears the report of unverified lines from <c>weir status</c> once an audit has found them in the
+/// endpoint.</summary>
 internal sealed class AuditConfirmation(ISpool spool, LedgerNotes ledger, TimeProvider time) : INodeService
 {
-    /// <summary>Tells the nodes that push. The report of one that does not answer expires by itself.</summary>
+    /// <summary>Sends the audited period to all live writers. If a writer does not answer, its report expires by
+    /// itself.</summary>
     public static Task SendAsync(
         Participation cluster, AuditAnswer audit, DateTimeOffset now, CancellationToken cancel)
     {

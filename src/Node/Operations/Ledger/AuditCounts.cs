@@ -13,9 +13,9 @@ internal sealed class AuditCounts(Participation cluster, string selector, Cancel
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly SemaphoreSlim _turn = new(1);
     private FleetCounts? _latest;
-    private int _recounts; // that have begun
+    private int _recounts; // the number of recounts started so far
 
-    /// <summary>Of the nodes that have not answered at some time.</summary>
+    /// <summary>The errors of all failed count requests to nodes during this audit.</summary>
     public IEnumerable<string> Errors => _errors;
 
     /// <param name="since">Hours since the Unix epoch.</param>
@@ -33,7 +33,8 @@ internal sealed class AuditCounts(Participation cluster, string selector, Cancel
         return new FleetCounts(nodes);
     }
 
-    /// <summary>A node that does not answer is no error, because the ledger has the total of its letters.</summary>
+    /// <summary>Counts the dead letters of all nodes. A node that does not answer is skipped without an error, because
+    /// the ledger has the total of its dead letters.</summary>
     public async Task<List<CountedLetters>> CountDeadLettersAsync(DateTimeOffset since)
     {
         var wanted = new CountStreams
@@ -49,7 +50,7 @@ internal sealed class AuditCounts(Participation cluster, string selector, Cancel
     }
 
     /// <summary>Returns counts that were taken after the call began. Callers that wait together share them.</summary>
-    /// <param name="since">The same in each call.</param>
+    /// <param name="since">Hours since the Unix epoch. Must be the same in every call.</param>
     public async Task<FleetCounts> RecountAsync(int since)
     {
         var begun = Volatile.Read(ref _recounts);

@@ -21,10 +21,10 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>Numbers of queries. More are planned when counts differ.</summary>
+/// <summary>How many of an audit's queries are done and planned. More are planned when counts differ.</summary>
 internal sealed record AuditProgress(int Done, int Planned);
 
-/// <summary><c>/api/v1/audit</c>: asks endpoints whether they have what they were sent.</summary>
+/// <summary><c>/api/v1/audit</c>: checks that the endpoints have all lines that were sent to them.</summary>
 internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
 {
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(2);
@@ -48,7 +48,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var now = time.GetUtcNow();
         try
         {
-            if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // older nodes understand that too
+            if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // older nodes also accept this form
             if (LogFilter.Parse(selector).ReadsText)
                 throw new LogQlException(selector, 0, "an audit compares whole streams: use labels, such as app=shop");
         }
@@ -88,7 +88,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         if (!showsProgress)
         {
             context.Response.ContentType = "application/json";
-            await context.Response.Body.FlushAsync(cancel); // clients wait only so long for the headers
+            await context.Response.Body.FlushAsync(cancel); // clients time out if the headers are late
         }
 
         var auditing = AuditAsync(run, cancel);
@@ -117,7 +117,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         using var nodes = new AuditCounts(cluster, selector, cancel);
         var problems = ListAbsent(since);
 
-        // The nodes choose the hours: those since the given one, and earlier ones of which they have sent lines since.
+        // Each node returns the hours since the given one, and earlier hours for which it has sent lines since then.
         var counts = await nodes.CountAsync((int)(since - DateTimeOffset.UnixEpoch).TotalHours);
         var scope = new AuditScope(counts, readsAll, queries)
         {
@@ -183,7 +183,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         return new LaneResult(result with { Findings = [.. findings] }, problems);
     }
 
-    /// <returns>Null if its host identifies the endpoint. Several Lokis can be behind one gateway.</returns>
+    /// <returns>The endpoint's display name if another Loki endpoint has the same host, as behind a gateway. Otherwise
+    /// null.</returns>
     private string? FindName(EndpointSettings endpoint)
     {
         var sharesHost = delivery.Destinations.Where(known => FragmentKinds.Of(known.Id) == FragmentKind.LokiPush)
@@ -260,7 +261,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         return own.Find(one => one.Id == matched).Settings?.Endpoints ?? [];
     }
 
-    /// <summary>Credentials are left to writers.</summary>
+    /// <summary>Explains where to run the audit if this node has no endpoint for the destination. In a fleet, only
+    /// writers have the credentials.</summary>
     private string WhereToAsk(string destination)
     {
         var writer = cluster.Members.All.FirstOrDefault(member => member.IsLive && member.Id != cluster.Self.Id
@@ -277,7 +279,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     private sealed record Run(
         string Selector, DateTimeOffset Since, DateTimeOffset Now, bool ReadsAll, AuditQueries Queries)
     {
-        /// <summary>Where the request has reached this node. The embedded store has the same port.</summary>
+        /// <summary>The local address that received the request. The embedded store has the same port.</summary>
         public required IPEndPoint OwnAddress { get; init; }
 
         /// <param name="host">As <see cref="EndpointSettings.Host"/>.</param>

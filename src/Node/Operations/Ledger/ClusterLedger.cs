@@ -10,14 +10,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>What a node answers of its ledger.</summary>
-/// <param name="Since">The beginning of the first hour that both parts have whole.</param>
-/// <param name="Agent">What it has read.</param>
-/// <param name="Writer">What it did with what others had handed to the broker.</param>
-/// <param name="Doubtful">The same, where another node may have noted it too.</param>
-/// <param name="EmptyShards">By destination: how many of its own shards hold nothing. Null: nobody asked.</param>
-/// <param name="Began">When it began to count; the default from a node of an older version.</param>
-/// <param name="Writers">Names of the writers that it knows, by id; null from a node of an older version.</param>
+/// <summary>One node's answer to a request for its ledger.</summary>
+/// <param name="Since">The start of the first hour that both <c>Agent</c> and <c>Writer</c> cover completely.</param>
+/// <param name="Agent">The counts of the lines that the node read itself.</param>
+/// <param name="Writer">The outcomes of the lines that the node consumed from the broker as a writer.</param>
+/// <param name="Doubtful">Writer counts that another node may have recorded too.</param>
+/// <param name="EmptyShards">The number of the node's shards that are empty, by destination. Null if it was not
+/// requested.</param>
+/// <param name="Began">When the node began to count. An older node leaves the default value.</param>
+/// <param name="Writers">The names of the writers that the node knows, by id. Null from an older node.</param>
 internal sealed record LedgerPart(
     DateTimeOffset Since, IReadOnlyList<LedgerBalance> Agent, IReadOnlyList<LedgerBalance> Writer,
     IReadOnlyList<DoubtfulRow> Doubtful, IReadOnlyDictionary<string, int>? EmptyShards,
@@ -26,9 +27,9 @@ internal sealed record LedgerPart(
 /// <summary>A node that has answered with its ledger.</summary>
 internal sealed record CountedNode(string Id, string Name, DateTimeOffset SpoolCreatedAt);
 
-/// <summary>What all nodes account for.</summary>
+/// <summary>The combined ledger of all nodes.</summary>
 /// <param name="Since">The beginning of the first hour.</param>
-/// <param name="Missing">Whose lines are not in it, and why.</param>
+/// <param name="Missing">Messages that say which nodes' lines are not counted, and why.</param>
 /// <param name="Began">When the first node began to count.</param>
 /// <param name="Departed">Names of the hosts that are counted as of their last report, by id.</param>
 /// <param name="ByDestination">The rows before their destinations were added up.</param>
@@ -44,7 +45,7 @@ internal sealed record WholeLedger(
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 internal sealed class ClusterLedger(Participation cluster)
 {
-    /// <summary>Supplies the totals of departed hosts; null: only running nodes are counted.</summary>
+    /// <summary>Supplies the totals of departed hosts. If null, only running nodes are counted.</summary>
     public IHostInventory? Inventory { get; init; }
 
     /// <param name="since">The beginning of an hour.</param>
@@ -57,7 +58,8 @@ internal sealed class ClusterLedger(Participation cluster)
         var rows = JoinedLedger.Join(first.Ledgers, second.Ledgers, second.IsEmpty);
         if (rows.Any(row => row.Lost > 0 || row.Doubled > 0))
         {
-            // A writer may have noted something between its two answers. What is really lost is lost again.
+            // A writer may have recorded an outcome between its two answers. A real loss shows again in another
+            // reading.
             (first, second) = (second, await AskAsync(first.Since, by, looksAtBroker: true, cancel));
             rows = JoinedLedger.Join(first.Ledgers, second.Ledgers, second.IsEmpty);
         }
@@ -100,7 +102,8 @@ internal sealed class ClusterLedger(Participation cluster)
         var members = cluster.Members.All;
         var shards = members.Select(member => member.State.ShardCount).DefaultIfEmpty().Max();
         var nodes = answers.Where(answer => !answer.Answer.IsError).Select(answer => answer.Node).ToHashSet();
-        // A node that started while a writer was away has not heard of it. Others have.
+        // A node that started while a writer was unreachable does not know that writer, so combine the lists of all
+        // nodes.
         var writers = parts.SelectMany(part => part.Writers ?? ImmutableDictionary<string, string>.Empty)
             .DistinctBy(writer => writer.Key).ToDictionary();
         return new Reading(

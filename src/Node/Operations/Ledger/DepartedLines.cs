@@ -7,17 +7,18 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Operations.Ledger;
 
 /// <summary>The part of the fleet's ledger that comes from the last reports of departed hosts.</summary>
-/// <param name="Names">Of the hosts that have rows, by id.</param>
+/// <param name="Names">The names of the hosts that have rows, by id.</param>
 /// <param name="Gaps">Why lines of these hosts may be left out.</param>
 internal sealed record DepartedLines(
     IReadOnlyList<LedgerBalance> Rows, IReadOnlyDictionary<string, string> Names, IReadOnlyList<string> Gaps)
 {
     private enum Gap { Truncated, WholeDays, NoTenants, NoTotals }
 
-    /// <summary>Stands for the source or destination, and for the tenant where the totals do not name it.</summary>
+    /// <summary>The row key that replaces the source or destination, and also the tenant if the totals are not by
+    /// tenant.</summary>
     public const string Key = "(departed hosts)";
 
-    /// <param name="departed">The latest departure first.</param>
+    /// <param name="departed">The last reports of departed hosts, with the latest departure first.</param>
     /// <param name="running">The nodes whose own ledgers are counted.</param>
     /// <param name="expected">The nodes that a complete ledger has to include; null if that is not checked.</param>
     public static DepartedLines Sum(
@@ -50,7 +51,8 @@ internal sealed record DepartedLines(
         return new DepartedLines(rows, names, [.. hostsByGap.Select(Describe)]);
     }
 
-    /// <summary>Only <c>weir cluster forget</c> retires a host with a backlog, and it acknowledges the loss.</summary>
+    /// <summary>Whether the host's backlog counts as discarded. Only <c>weir cluster forget</c> retires a host with a
+    /// backlog, and that command acknowledges the loss.</summary>
     public static bool HasDiscardedBacklog(InventoryHost host) =>
         host is { Status: HostStatus.Retired, BacklogBytes: > 0 };
 

@@ -51,7 +51,7 @@ internal static class LedgerCommand
             new Column("difference") { IsWhole = true });
         var folded = FindFoldedHosts(answer, screen);
         var byFolding = answer.Rows.ToLookup(row => folded.Contains(row.Key!));
-        // A row for each node: what one component reads is one line here.
+        // The answer has a row for each node. The table sums the rows that have the same key.
         foreach (var same in byFolding[false].GroupBy(row => (row.Key, row.Kind)))
         {
             var key = same.Key.Key!;
@@ -139,7 +139,7 @@ internal static class LedgerCommand
     private static long DifferenceOf(LedgerAnswer answer) =>
         answer.Total.Difference + (answer.Samples?.Difference ?? 0);
 
-    /// <summary>Both totals: a reason tells whether lines or samples are meant.</summary>
+    /// <summary>The missed lines and the missed samples together. The reason shows which of the two is meant.</summary>
     private static IEnumerable<DroppedLines> MissedIn(LedgerAnswer answer) =>
         answer.Total.Missed.Concat(answer.Samples?.Missed ?? []);
 
@@ -151,6 +151,6 @@ internal static class LedgerCommand
         _ => $"{Readable.Count(balance.Lost)} lost, {Readable.Count(balance.Doubled)} duplicated",
     };
 
-    /// <returns>"-" for none, so that a column without any is left out on a terminal.</returns>
+    /// <returns>The count, or "-" for zero, so that a terminal omits a column that has only zeros.</returns>
     private static string Some(long count) => count == 0 ? "-" : Readable.Count(count);
 }

@@ -4,7 +4,7 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>What became of every line, and whether endpoints have it.</summary>
+/// <summary>Registers the commands and the API for the ledger and the audit.</summary>
 internal sealed class LedgerFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [LedgerCommand.Create(), AuditCommand.Create()];

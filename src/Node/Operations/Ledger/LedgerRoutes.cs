@@ -5,13 +5,13 @@ using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>What became of the lines of all nodes.</summary>
+/// <summary>The response of <c>/api/v1/ledger</c>: the outcomes of the lines of all nodes.</summary>
 /// <param name="Since">The beginning of the first hour.</param>
-/// <param name="Total">Of lines.</param>
+/// <param name="Total">The total of lines.</param>
 /// <param name="Samples">The total of samples; null where there are none.</param>
-/// <param name="Missing">The hours and nodes whose lines are not in it, and why.</param>
+/// <param name="Missing">Messages that say which hours and nodes are not counted, and why.</param>
 /// <param name="Departed">As in <see cref="WholeLedger"/>; null from an older node.</param>
-/// <param name="Signals">Null from an older node, as is <paramref name="Reads"/>.</param>
+/// <param name="Signals">Totals by signal. Null from an older node, as is <paramref name="Reads"/>.</param>
 internal sealed record LedgerAnswer(
     DateTimeOffset Since, DateTimeOffset Until, LedgerGrouping By, IReadOnlyList<LedgerBalance> Rows,
     LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing,
@@ -52,8 +52,8 @@ internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : I
         await AdminServer.JsonAsync(context, await ReadAsync(since, now, by, context.RequestAborted));
     }
 
-    /// <summary>Asks all nodes.</summary>
-    /// <param name="since">From the beginning of the hour that it is in.</param>
+    /// <summary>Reads and combines the ledgers of all nodes.</summary>
+    /// <param name="since">The start of the period. The whole hour that contains it is counted.</param>
     private async Task<LedgerAnswer> ReadAsync(
         DateTimeOffset since, DateTimeOffset now, LedgerGrouping by, CancellationToken cancel)
     {

@@ -9,14 +9,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>What a service wrote.</summary>
-/// <param name="Label">The label whose value names it.</param>
-/// <param name="Errors">Lines whose level says so; null where its lines have no label for the level.</param>
+/// <summary>The number of lines that a service wrote.</summary>
+/// <param name="Label">The label whose value is the service's name.</param>
+/// <param name="Errors">The number of lines with level error or higher. Null if the service's streams have no level
+/// label.</param>
 internal sealed record ServiceVolume(string Name, string Label, long Lines, long? Errors);
 
 /// <param name="Since">The beginning of the first hour.</param>
-/// <param name="Services">Those with most lines, the largest first.</param>
-/// <param name="More">How many others there are.</param>
+/// <param name="Services">The services with the most lines, the largest first.</param>
+/// <param name="More">The number of services that are not listed.</param>
 internal sealed record ServicesAnswer(DateTimeOffset Since, IReadOnlyList<ServiceVolume> Services, int More);
 
 /// <summary><c>/api/v1/services</c>: lines and errors of each service in the last hour, on all nodes.</summary>
@@ -38,7 +39,7 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
         var labelSets = new LabelSets();
         var services = counts
             .SelectMany(count => count.Streams
-                // What goes to several destinations was written once.
+                // A stream that goes to several destinations is counted only once.
                 .GroupBy(stream => stream.Labels)
                 .Select(copies => (Labels: copies.Key, Lines: copies.Max(CountRecent))))
             .Select(stream => Read(stream.Labels, stream.Lines, labelSets)).OfType<ServiceVolume>()
@@ -51,7 +52,7 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
         return new ServicesAnswer(since, [.. services.Take(ServicesMax)], Math.Max(0, services.Count - ServicesMax));
     }
 
-    /// <returns>Null: nothing came, or no label names a service or a file.</returns>
+    /// <returns>Null if the stream has no lines or invalid labels, or if no label names a service or a file.</returns>
     private static ServiceVolume? Read(string text, long lines, LabelSets labelSets)
     {
         if (lines == 0 || PushDecoder.ParseLabels(text, labelSets) is not { } stream) return null;

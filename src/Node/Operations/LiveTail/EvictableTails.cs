@@ -1,14 +1,15 @@
 namespace Weir.Node.Operations.LiveTail;
 
-/// <summary>The open tails of commands that cannot tell whether anyone still reads their output, as under
-/// <c>docker exec</c> and <c>kubectl exec</c>. At the limit of tails, the oldest makes room. Thread-safe.</summary>
+/// <summary>Tracks the live tails of commands that cannot detect whether anyone still reads their output, as under
+/// <c>docker exec</c> and <c>kubectl exec</c>. When the limit of open tails is reached, the oldest is evicted.
+/// Thread-safe.</summary>
 internal sealed class EvictableTails
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<(CancellationTokenSource Stop, Task Ended)> _tails = [];
 
     /// <summary>Serves a tail until it ends or is evicted.</summary>
-    /// <param name="ended">Completes when its place is free.</param>
+    /// <param name="ended">Completes when the tail no longer counts against the limit.</param>
     public async Task RunAsync(Func<CancellationToken, Task> serve, Task ended, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -23,7 +24,7 @@ internal sealed class EvictableTails
         }
     }
 
-    /// <returns>False if there is none.</returns>
+    /// <summary>Stops the oldest tail and waits for its end. Returns false if there is no tail to evict.</summary>
     public async Task<bool> TryEvictAsync()
     {
         Task ended;

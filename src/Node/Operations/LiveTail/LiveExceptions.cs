@@ -7,7 +7,8 @@ namespace Weir.Node.Operations.LiveTail;
 /// latest entries is kept.</summary>
 internal sealed class LiveExceptions
 {
-    /// <summary>Of all kept entries together. An entry whose beginning was forgotten is judged by its rest.</summary>
+    /// <summary>The limit on the text of all kept entries together. If an entry's beginning was evicted, only its
+    /// remaining lines are examined.</summary>
     private const int BytesMax = 2 << 20;
 
     private const int EntriesMax = 2000;

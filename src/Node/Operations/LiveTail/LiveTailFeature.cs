@@ -4,7 +4,8 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.LiveTail;
 
-/// <summary>Lines of all nodes as they are read.</summary>
+/// <summary>Registers the command and the API for the live tail, which streams the lines of all nodes as they are
+/// read.</summary>
 internal sealed class LiveTailFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [TailCommand.Create()];

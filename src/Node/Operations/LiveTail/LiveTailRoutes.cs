@@ -21,7 +21,7 @@ namespace Weir.Node.Operations.LiveTail;
 /// <remarks>A slow reader loses lines and gets their number; delivery does not wait for it.</remarks>
 internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
-    /// <summary>Without lines, a comment says so often that the connection stands.</summary>
+    /// <summary>The interval of the keep-alive comments that are sent while there are no lines.</summary>
     private static readonly TimeSpan CommentEvery = TimeSpan.FromSeconds(5);
 
     private readonly LabelSets _labelSets = new();
@@ -43,7 +43,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             return;
         }
 
-        if (string.IsNullOrWhiteSpace(query)) query = "{}"; // older nodes understand that too
+        if (string.IsNullOrWhiteSpace(query)) query = "{}"; // older nodes also accept this form
         var rate = context.Request.Query["lines_per_second"].ToString();
         var linesPerSecond = 0;
         if (rate.Length > 0 && !(int.TryParse(rate, NumberStyles.None, CultureInfo.InvariantCulture, out linesPerSecond)
@@ -68,7 +68,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
         catch (OperationCanceledException)
         {
-            // The reader went away.
+            // The client disconnected.
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            ended.SetResult(); // the new tail must not wait for a reader that stands still
+            ended.SetResult(); // the new tail must not wait for a stalled client
             await context.Response.WriteAsync("event: evicted\ndata: {}\n\n", context.RequestAborted);
             return true;
         }
@@ -101,11 +101,11 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
 
     private async Task SendAsync(HttpContext context, TailFeed feed, CancellationToken cancel)
     {
-        // A reader may stand still for as long as it likes: it loses lines, and nobody waits for it.
+        // A client may stall for any length of time. It loses lines, but blocks nothing.
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate) rate.MinDataRate = null;
         context.Response.ContentType = "text/event-stream; charset=utf-8";
         context.Response.Headers.CacheControl = "no-cache";
-        // Proxies that buffer would keep lines back.
+        // A buffering proxy would delay the lines.
         context.Response.Headers["X-Accel-Buffering"] = "no";
         var buffer = new ArrayBufferWriter<byte>(16 * 1024);
         var refused = new HashSet<string>(StringComparer.Ordinal);
@@ -169,7 +169,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         var line = piece.Lines[index];
         json.WriteString("destination", line.Destination);
         json.WriteString("tenant", line.Tenant);
-        // As text: JSON's numbers lose nanoseconds.
+        // A string, because JSON numbers would lose the nanoseconds.
         json.WriteString("timestamp", line.Timestamp.ToString(CultureInfo.InvariantCulture));
         json.WriteStartObject("labels");
         var labels = new List<Label>();
@@ -182,7 +182,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         json.WriteString("source", StreamOrigin.GetSource(stream));
         json.WriteString("level", line.Level.Length > 0
             ? line.Level : LineLevels.NameOf(LineLevels.OfStream(stream) ?? LineLevels.OfText(line.Line.Span)));
-        // Not the bytes themselves: a line may be no UTF-8.
+        // Decode the bytes first, because a line may not be valid UTF-8.
         json.WriteString("line", Encoding.UTF8.GetString(line.Line.Span));
         if (line.Cut > 0) json.WriteNumber("cut_bytes", line.Cut);
         if (entries is null) return;

@@ -8,8 +8,8 @@ internal static class OlderNodeNames
 {
     private static readonly Version FirstWithAllNames = new(0, 10, 0);
 
-    /// <param name="versions">Of the running nodes, such as <c>0.9.0+a3e88b7</c>.</param>
-    /// <returns>Null if all of them select the same lines.</returns>
+    /// <param name="versions">The versions of the running nodes, such as <c>0.9.0+a3e88b7</c>.</param>
+    /// <returns>A note for the user, or null if all nodes interpret the filter alike.</returns>
     public static string? FindNote(LogFilter filter, IEnumerable<string> versions)
     {
         if (filter.Fields.All(term => term.ShownService is null)) return null;

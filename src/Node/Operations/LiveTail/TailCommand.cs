@@ -36,7 +36,7 @@ internal static class TailCommand
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                return 0; // as asked
+                return 0; // the user stopped the tail
             }
         }, cancel));
         return command;

@@ -5,8 +5,8 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.LiveTail;
 
-/// <summary>Reads a tail for a command. In a terminal it reconnects. In a pipe it ends with the connection, because a
-/// script must learn of the gap.</summary>
+/// <summary>Reads the events of a live tail for a command. In a terminal it reconnects after a failure. In a pipe it
+/// ends with the connection, so that a script notices the gap.</summary>
 /// <param name="take">Gets each line, and the name of its node.</param>
 internal sealed class TailEvents(AdminClient client, string filter, Action<JsonElement, string> take)
 {
@@ -20,7 +20,8 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
 
     public bool ReadsEntries { get; init; }
 
-    /// <summary>Runs when a tail has opened. It gets the length of the gap, or null for the first tail.</summary>
+    /// <summary>Runs after each connect. Its argument is the length of the gap, or null for the first
+    /// connection.</summary>
     public Func<TimeSpan?, Task> OpenedAsync { get; init; } = _ => Task.CompletedTask;
 
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();

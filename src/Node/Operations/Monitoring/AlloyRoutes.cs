@@ -8,21 +8,22 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary><c>/api/v0/web/components</c> as Alloy answers it, for scripts that ask it how components are. Blocks are
-/// shown as attributes.</summary>
-/// <remarks>An id within a custom component has slashes; Alloy lists those apart, by module.</remarks>
+/// <summary>Serves <c>/api/v0/web/components</c> in Alloy's format, for scripts that check the health of components.
+/// Blocks are shown as attributes.</summary>
+/// <remarks>The id of a component inside a custom component contains slashes. As in Alloy, such components are listed
+/// separately, by module.</remarks>
 internal sealed class AlloyRoutes(Func<IReadOnlyList<ComponentState>> components) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/api/v0/web/components", context => ListAsync(context, ""));
         routes.MapGet("/api/v0/web/components/{**id}", context => OneAsync(context, IdOf(context)));
-        // {**id} takes the rest of the path, so what stands behind it is cut off.
+        // {**id} captures the rest of the path, so the last segment is removed to get the module's id.
         routes.MapGet("/api/v0/web/modules/{**id}", context =>
             ListAsync(context, IdOf(context)[..Math.Max(IdOf(context).LastIndexOf('/'), 0)]));
     }
 
-    /// <summary>Alloy has four states.</summary>
+    /// <summary>Maps a health state to one of Alloy's four states.</summary>
     public static string HealthOf(HealthState state) => state switch
     {
         HealthState.Healthy or HealthState.Degraded => "healthy",
@@ -102,7 +103,7 @@ internal sealed class AlloyRoutes(Func<IReadOnlyList<ComponentState>> components
     };
 }
 
-/// <summary>A component in Alloy's words.</summary>
+/// <summary>A component in the format of Alloy's API.</summary>
 internal sealed record AlloyComponent(
     string Name, string Type, string LocalID, string ModuleID,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Label,

@@ -5,8 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary>Lists which component sends which signal to which. References cannot tell that: a source also refers to
-/// the <c>loki.relabel</c> whose rules it uses.</summary>
+/// <summary>Lists the edges of the component graph: the sender, the receiver and the signal. References are not enough,
+/// because a source also refers to the <c>loki.relabel</c> whose rules it uses.</summary>
 internal static class ComponentEdges
 {
     public static void Write(Utf8JsonWriter json, IReadOnlyList<ComponentState> components)

@@ -9,9 +9,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary><c>/api/v1/components</c>: what runs, how it is, with which arguments and exports. Secrets are
+/// <summary><c>/api/v1/components</c>: the running components with their health, arguments and exports. Secrets are
 /// masked.</summary>
-/// <remarks>An id within a custom component has slashes.</remarks>
+/// <remarks>The id of a component inside a custom component contains slashes.</remarks>
 internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> components) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
@@ -65,7 +65,8 @@ internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> compon
     public static IEnumerable<object> ListUsers(ComponentState component, IEnumerable<ComponentState> all) =>
         all.Where(user => user.References.Contains(component.Id)).Select(user => user.Options).OfType<object>();
 
-    /// <summary>The status of a discovery is its targets, whose labels can have secrets.</summary>
+    /// <summary>Returns the component's status for output. A discovery's status is its targets, whose labels are masked
+    /// because they can contain secrets.</summary>
     public static object? ShowStatus(ComponentState component) =>
         component.Status is IReadOnlyList<IReadOnlyDictionary<string, string>> targets
             ? OptionJson.ShowTargets(targets) : component.Status;

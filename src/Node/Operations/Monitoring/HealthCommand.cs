@@ -6,8 +6,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary><c>weir health</c>: exits 0 when the node answers that it is ready; what a container's health check
-/// runs.</summary>
+/// <summary><c>weir health</c> exits with 0 if the node is ready. A container's health check runs it.</summary>
 internal static class HealthCommand
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);

@@ -3,14 +3,15 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary><c>/-/ready</c>, <c>/-/healthy</c> and <c>/-/reload</c>, as Alloy answers them, and <c>/ready</c>, as
-/// Promtail and Loki do.</summary>
+/// <summary>Serves <c>/-/ready</c>, <c>/-/healthy</c> and <c>/-/reload</c> like Alloy, and <c>/ready</c> like Promtail
+/// and Loki.</summary>
 /// <param name="unready">Why the node is not ready; "" when it is.</param>
 internal sealed class HealthRoutes(
     Func<string> unready, Func<IReadOnlyList<ComponentState>> components,
     Func<CancellationToken, Task<IReadOnlyList<string>>> reload, Func<string?>? spoolTrouble = null) : IAdminRoutes
 {
-    /// <summary>The words of the program that this node replaces.</summary>
+    /// <summary>The probe responses of the agent that this node replaces. They are sent before Weir's own
+    /// text.</summary>
     public ProbeWords Original { get; init; } = ProbeWords.None;
 
     public void Map(IEndpointRouteBuilder routes)

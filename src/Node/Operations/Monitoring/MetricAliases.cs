@@ -2,8 +2,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary>Names under which the dashboards and alerts of Alloy and Promtail ask for what this node measures. Many of
-/// its metrics have Alloy's name in the first place.</summary>
+/// <summary>Aliases for Weir's metrics, so that the dashboards and alerts of Alloy and Promtail keep working. Many
+/// metrics already have Alloy's name and need no alias.</summary>
 internal static class MetricAliases
 {
     private static readonly (string Own, string Alias)[] OfAlloy =
@@ -45,7 +45,7 @@ internal static class MetricAliases
         ("weir_config_loads_total", "promtail_config_reload_success_total"),
     ];
 
-    /// <param name="isPromtail">The node runs a file of Promtail.</param>
+    /// <param name="isPromtail">Whether the node runs a Promtail configuration file.</param>
     public static void Register(MetricRegistry metrics, bool isPromtail)
     {
         foreach (var (own, alias) in isPromtail ? [.. OfAlloy, .. OfPromtail] : OfAlloy) metrics.Alias(own, alias);

@@ -4,7 +4,7 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary>What supervisors, scrapers and scripts ask of one node.</summary>
+/// <summary>Registers the probes, metrics, reload and component API of a single node.</summary>
 internal sealed class MonitoringFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [HealthCommand.Create(), ReloadCommand.Create()];

@@ -5,8 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary>Metrics of the process, under the names that Prometheus's own libraries use, of the host's network, and of
-/// the health of components. They are read when metrics are collected.</summary>
+/// <summary>Metrics of the process, the host's network and the health of components, read at each collection. The
+/// process metrics have the names that Prometheus's client libraries use.</summary>
 internal sealed class NodeGauges
 {
     private static readonly string[] HealthTypes = ["healthy", "unhealthy", "unknown", "exited"];
@@ -45,7 +45,7 @@ internal sealed class NodeGauges
         metrics.Gauge("process_max_fds", "Maximum number of open file descriptors.").With().Set(ReadDescriptorsMax());
     }
 
-    /// <summary>For as long as the process runs.</summary>
+    /// <summary>Registers the metrics for the lifetime of the process.</summary>
     public static void Register(MetricRegistry metrics, Func<IReadOnlyList<ComponentState>> components) =>
         metrics.OnCollect(new NodeGauges(metrics, components).Collect);
 
@@ -60,7 +60,7 @@ internal sealed class NodeGauges
         CollectComponents();
     }
 
-    //   eth0: 1500 10 0 0 0 0 0 0 900 8 0 0 0 0 0 0, below two lines of headings.
+    // /proc/net/dev has two heading lines, then rows such as "eth0: 1500 10 0 0 0 0 0 0 900 8 0 0 0 0 0 0".
     private void CollectTraffic()
     {
         var interfaces = File.ReadLines("/proc/net/dev").Skip(2)
@@ -82,7 +82,7 @@ internal sealed class NodeGauges
         foreach (var type in HealthTypes) _running.With("/", "", type).Set(running.GetValueOrDefault(type));
     }
 
-    // Max open files            1024                 524288               files
+    // Parses a row of /proc/self/limits such as "Max open files  1024  524288  files".
     private static double ReadDescriptorsMax()
     {
         const string Name = "Max open files";

@@ -6,7 +6,7 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary><c>weir reload</c>: a node reads its configuration again; what is wrong with it is printed.</summary>
+/// <summary><c>weir reload</c> makes a node reload its configuration, and prints any errors.</summary>
 internal static class ReloadCommand
 {
     public static Command Create()

@@ -4,7 +4,7 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary><c>weir lanes accept</c>: an operator vouches for an endpoint whose response Weir doubts.</summary>
+/// <summary><c>weir lanes accept</c> tells Weir to trust an endpoint's changed or unverified response.</summary>
 internal static class AcceptCommand
 {
     private const string Question = "If another site is answering, the lane's data will be lost. Accept its response?";

@@ -18,26 +18,27 @@ using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <param name="DiscardedEntries">On all nodes together.</param>
-/// <param name="HasMore">It takes longer than a request may: ask again for the rest.</param>
-/// <param name="Errors">Of nodes that did not do it.</param>
+/// <param name="DiscardedEntries">The number of discarded entries on all nodes together.</param>
+/// <param name="HasMore">The discard takes longer than one request may. Repeat the request for the rest.</param>
+/// <param name="Errors">One error for each node where the discard failed.</param>
 internal sealed record LaneDiscarded(
     string Lane, long DiscardedEntries, bool HasMore, IReadOnlyList<string> Errors);
 
-/// <param name="Endpoint">The target.</param>
-/// <param name="Fragments">That left the lane, on all nodes together.</param>
-/// <param name="Errors">Of nodes that did not do it.</param>
+/// <param name="Endpoint">The endpoint that the backlog was moved to.</param>
+/// <param name="Fragments">The number of moved fragments on all nodes together.</param>
+/// <param name="Errors">One error for each node where the move failed.</param>
 internal sealed record LaneMoved(string Lane, string Endpoint, long Fragments, IReadOnlyList<string> Errors);
 
 /// <param name="Entries">The entries that were moved, on all nodes together.</param>
 /// <param name="HasMore">The move takes longer than one request may. Repeat the request for the rest.</param>
-/// <param name="Errors">One for each node that keeps its backlog.</param>
+/// <param name="Errors">One error for each node where the move failed.</param>
 internal sealed record TenantMoved(
     string Lane, string Tenant, long Entries, bool HasMore, IReadOnlyList<string> Errors);
 
-/// <param name="Streams">The largest first. A stream is listed once for each node that has it.</param>
+/// <param name="Streams">The selected streams, the largest first. A stream is listed once for each node that has
+/// it.</param>
 /// <param name="HasMore">The backlog takes longer to read than one request may. Repeat a discard for the rest.</param>
-/// <param name="Errors">One for each node that keeps its backlog.</param>
+/// <param name="Errors">One error for each node where the discard failed.</param>
 internal sealed record StreamsDiscarded(
     string Lane, IReadOnlyList<StreamAmount> Streams, bool HasMore, IReadOnlyList<string> Errors);
 
@@ -68,8 +69,8 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             ? handle(context, view, parts) : ClusterRoutes.UnknownAsync(context, id, roster);
     }
 
-    /// <summary>Without <c>force</c>, no node may have the endpoint: one may get its new configuration before the
-    /// others.</summary>
+    /// <summary>Discards a lane's backlog. Without <c>force</c>, the lane must be orphaned on every node, because nodes
+    /// can get a new configuration at different times.</summary>
     private async Task DiscardAsync(HttpContext context, ClusterView view, List<LaneView> parts)
     {
         var (id, onlySetAside) = (parts[0].Id, context.Request.Query["set_aside"] == "true");
@@ -162,7 +163,8 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             if (!isAll) move.Tenant = key.Tenant;
             return new Request { MoveLane = move };
         }, context.RequestAborted);
-        // For hosts that are offline now. The name of a placeholder is not that of one endpoint.
+        // Record the move for hosts that are offline now. Placeholder names are skipped, because they do not identify
+        // one endpoint.
         if (!isConfigured && lane.Key is { Endpoint: ['@', ..] and not LaneKey.Unrouted, IsUnassigned: false })
         {
             var moved = new BacklogMoved { From = lane.Key.Endpoint, To = target.Hidden };

@@ -3,14 +3,15 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary>Of a large fleet, what an operator should look at. Thousands of rows would take seconds, and hide the few
-/// that matter.</summary>
+/// <summary>Reduces the cluster view of a large fleet to its writers and its troubled nodes and lanes. Thousands of
+/// rows would take seconds, and hide the few that matter.</summary>
 internal static class BriefCluster
 {
-    /// <summary>Nodes of a fleet that is given whole. One on a broker has no more.</summary>
+    /// <summary>A fleet with at most this many nodes is listed in full. A RabbitMQ fleet is never larger.</summary>
     public const int WholeMax = MembershipLimits.MembersMax;
 
-    /// <summary>Nodes in trouble that are given of a larger one, and as many lanes.</summary>
+    /// <summary>The maximum number of troubled nodes, and of troubled lanes, that are listed for a larger
+    /// fleet.</summary>
     public const int TroubledMax = 100;
 
     public static ClusterAnswer Of(ClusterAnswer all)

@@ -22,7 +22,7 @@ internal sealed record ClusterQuery(
     /// <summary>A list can shrink between two requests: an offset past its end gives the last page.</summary>
     public int GetOffset(int matched) => Offset < matched ? Offset : Math.Max(matched - 1, 0) / Limit * Limit;
 
-    /// <param name="query">Null: the request has no <c>limit</c>, and gets all rows.</param>
+    /// <param name="query">Null if the request has no <c>limit</c>, and therefore gets all rows.</param>
     /// <param name="error">Names the invalid parameter; "" on success.</param>
     public static bool TryParse(IQueryCollection parameters, out ClusterQuery? query, out string error)
     {

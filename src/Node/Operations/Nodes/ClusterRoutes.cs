@@ -8,19 +8,20 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <param name="GivenBack">Shards that go to other writers.</param>
-/// <param name="Error">"": it was asked with success.</param>
+/// <param name="GivenBack">The number of shards that the writer released to other writers.</param>
+/// <param name="Error">Empty if the request to the writer succeeded.</param>
 internal sealed record WriterRebalanced(string Node, int GivenBack, string Error);
 
-/// <param name="UnreachedWriters">The names of the writers that may be running, but that this node does not hear. Null
+/// <param name="UnreachedWriters">The names of the writers that may be running but are unreachable from this node. Null
 /// from a node of release 0.11.0 or earlier.</param>
 internal sealed record LanePaused(string Lane, bool IsPaused, IReadOnlyList<string>? UnreachedWriters = null);
 
-/// <param name="Nodes">Names of those that try at once; the others had nothing to try again.</param>
-/// <param name="Errors">Of nodes that did not do it.</param>
+/// <param name="Nodes">The names of the nodes that retry immediately. The others had nothing to retry.</param>
+/// <param name="Errors">One error for each node where the request failed.</param>
 internal sealed record LaneRetried(string Lane, IReadOnlyList<string> Nodes, IReadOnlyList<string> Errors);
 
-/// <summary><c>/api/v1/cluster</c> and what belongs to it: any node answers for all.</summary>
+/// <summary><c>/api/v1/cluster</c> and the related routes for nodes, shards and lanes. Any node answers for the whole
+/// cluster.</summary>
 internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership?>? readMembership = null)
     : IAdminRoutes
 {
@@ -70,7 +71,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         return writers with { Members = [.. writers.Members.Select(one => one with { Name = names.Of(one.Id) })] };
     }
 
-    /// <summary>Every writer gives back what another one should have.</summary>
+    /// <summary>Asks every writer to release the shards that another writer should own.</summary>
     private async Task RebalanceAsync(HttpContext context)
     {
         var answers = await Task.WhenAll(cluster.Members.Writers.Select(async writer => (
@@ -100,7 +101,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         var nodes = LanesOf(id, roster).Select(lane => lane.Node).Distinct().ToList();
         var isListed = nodes.Count > 0;
 
-        // The warning about an endpoint outlasts its idle lanes.
+        // Ask all writers too, because the warning about an endpoint remains after its idle lanes are gone.
         if (acceptsAnswer)
             nodes = [.. nodes.Union(roster.Running.Where(node => node.IsWriter).Select(node => node.Id))];
         var retry = new RetryLane { Lane = id, AcceptsAnswer = acceptsAnswer };

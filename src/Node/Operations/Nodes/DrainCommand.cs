@@ -6,10 +6,10 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary><c>weir drain NODE</c>: a node hands over its work, finishes what is in flight, and ends.</summary>
+/// <summary><c>weir drain NODE</c> makes a node hand over or finish its work, and then stop.</summary>
 internal static class DrainCommand
 {
-    /// <param name="terminal">Where somebody can be asked; null: nobody is there.</param>
+    /// <param name="terminal">The input for confirmations. Null if the command is not interactive.</param>
     public static Command Create(TextReader? terminal)
     {
         var options = new AdminClient.Options();
@@ -23,11 +23,11 @@ internal static class DrainCommand
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
-            // First: the node that is asked may be the one that ends.
+            // Read the cluster first, because the node that answers may be the one that is drained.
             var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
             var names = AdminClient.NamesOf(cluster.Members);
             var wanted = parsed.GetValue(node);
-            // A script or a preStop hook has nobody to ask, and means it.
+            // A script or a preStop hook has no terminal, so it drains without confirmation.
             if (wanted is null && terminal is not null && !parsed.GetValue(yes) && !await Confirmation.AskAsync(
                 $"Drain {names.Of(cluster.Node)}? It will finish or hand over its work, and then stop.", terminal,
                 client, token))

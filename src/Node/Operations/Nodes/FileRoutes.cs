@@ -8,8 +8,8 @@ using Weir.Routing.Cluster;
 namespace Weir.Node.Operations.Nodes;
 
 /// <param name="Component">Id of the source.</param>
-/// <param name="Path">As the source's status names it.</param>
-/// <param name="From"><c>start</c>: read all of it again; <c>end</c>: leave out what is not read yet.</param>
+/// <param name="Path">The file's path, as the source's status shows it.</param>
+/// <param name="From"><c>start</c> reads the whole file again, and <c>end</c> skips its unread part.</param>
 internal sealed record FileRestartRequest(string Component, string Path, string From);
 
 /// <summary><c>/api/v1/nodes/{id}/files/restart</c>: moves the position of a source in a file.</summary>

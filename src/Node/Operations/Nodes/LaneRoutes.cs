@@ -7,7 +7,7 @@ namespace Weir.Node.Operations.Nodes;
 
 internal sealed record LanesAnswer(IReadOnlyList<LaneStatus> Lanes, SpoolUsage Spool);
 
-/// <summary><c>/api/v1/lanes</c>: what waits for each endpoint and tenant, and the state of delivery.</summary>
+/// <summary><c>/api/v1/lanes</c>: this node's backlog and delivery state for each endpoint and tenant.</summary>
 internal sealed class LaneRoutes(NodeDelivery delivery) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/lanes", context =>

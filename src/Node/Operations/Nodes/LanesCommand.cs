@@ -9,11 +9,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary><c>weir lanes</c> lists what waits for each endpoint and tenant; <c>pause</c>, <c>resume</c> and
-/// <c>retry</c> steer one of them on all nodes, <c>move</c> and <c>discard</c> empty it.</summary>
+/// <summary><c>weir lanes</c> lists the backlog of each endpoint and tenant. <c>pause</c>, <c>resume</c> and
+/// <c>retry</c> control a lane on all nodes, and <c>move</c> and <c>discard</c> empty it.</summary>
 internal static class LanesCommand
 {
-    /// <param name="terminal">Where somebody can be asked; null: nobody is there.</param>
+    /// <param name="terminal">The input for confirmations. Null if the command is not interactive.</param>
     public static Command Create(TextReader? terminal)
     {
         var options = new AdminClient.Options();
@@ -53,7 +53,7 @@ internal static class LanesCommand
     public static void Print(IEnumerable<LaneView> lanes, IReadOnlyList<MemberView> members, Screen screen)
     {
         var names = AdminClient.NamesOf(members);
-        // By the clock of the node that answers, which heard of itself last.
+        // Use the clock of the answering node: its own LastSeen is the latest.
         var now = members.Select(member => member.LastSeen).DefaultIfEmpty().Max();
         var table = new TextTable(
             new Column("lane") { IsWhole = true }, "node", new Column("destination") { LeftOut = 5 },
@@ -96,7 +96,8 @@ internal static class LanesCommand
     private static IEnumerable<string> DescribeStorms(LaneView lane, NodeNames names) =>
         (lane.Storms ?? []).Select(storm => StormAdvice.Describe(lane, storm, names).Cause);
 
-    /// <summary>Nodes say how their largest lanes are, and how many more they have.</summary>
+    /// <summary>Prints how many lanes are not listed. A node reports only its largest lanes, and the number of the
+    /// others.</summary>
     private static void PrintOmitted(ClusterAnswer cluster, Screen screen)
     {
         var (names, shown) = (AdminClient.NamesOf(cluster.Members), cluster.Lanes.ToLookup(lane => lane.Node));
@@ -260,7 +261,8 @@ internal static class LanesCommand
             throw new AdminRefusalException("nothing was moved");
     }
 
-    /// <summary>A large backlog takes several requests. Later ones exclude the data stored since the first.</summary>
+    /// <summary>Moves a lane's backlog to another tenant. A large backlog takes several requests, and the later ones
+    /// exclude data stored since the first.</summary>
     private static async Task<int> MoveTenantAsync(
         string lane, string tenant, AdminClient client, CancellationToken cancel)
     {

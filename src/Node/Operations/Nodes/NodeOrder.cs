@@ -2,7 +2,7 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary>The order of nodes for people, on a terminal and in the web UI.</summary>
+/// <summary>The order in which a terminal and the web UI list nodes.</summary>
 internal static class NodeOrder
 {
     /// <summary>Nodes in trouble come first, then writers, stopped hosts, healthy hosts and retired ones.</summary>

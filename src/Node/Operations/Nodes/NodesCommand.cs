@@ -42,11 +42,11 @@ internal static class NodesCommand
         return command;
     }
 
-    /// <param name="listsAll">Otherwise a terminal gets only the first of many hosts in the same state.</param>
+    /// <param name="listsAll">If false, a terminal shows only the first few of many hosts in the same state.</param>
     public static void Print(IReadOnlyList<MemberView> members, Screen screen, bool listsAll = false)
     {
         var names = AdminClient.NamesOf(members);
-        // By the clock of the node that answers, which heard of itself last.
+        // Use the clock of the answering node: its own LastSeen is the latest.
         var now = members.Select(member => member.LastSeen).DefaultIfEmpty().Max();
         var isPiped = screen.Width is null;
         var table = new TextTable(
@@ -145,7 +145,7 @@ internal static class NodesCommand
         table.Print(screen);
     }
 
-    /// <summary>What is wrong on each node, in whole lines.</summary>
+    /// <summary>Prints the problems of each live node in full, without truncation.</summary>
     public static void PrintTroubles(IReadOnlyList<MemberView> members, Screen screen)
     {
         var names = AdminClient.NamesOf(members);
@@ -162,7 +162,7 @@ internal static class NodesCommand
     public static bool IsLive(MemberView member) =>
         member.Condition is MemberCondition.Alive or MemberCondition.Late;
 
-    /// <param name="isPiped">Scripts get the state that the JSON has.</param>
+    /// <param name="isPiped">If true, the state has the same name as in the JSON output, for scripts.</param>
     public static Cell StateOf(MemberView member, bool isPiped = false) => member.Condition switch
     {
         MemberCondition.Alive when member.IsDraining => new Cell("draining", Tone.Warning),
@@ -200,7 +200,7 @@ internal static class NodesCommand
     {
         if (member.Spool is { IsHealthy: false } spool)
         {
-            // A node of an older version does not say what it is.
+            // An older node does not report the cause.
             yield return new Cell($"spool: {(spool.Trouble.Length > 0 ? spool.Trouble : "blocked")}", Tone.Bad);
         }
 
@@ -216,7 +216,7 @@ internal static class NodesCommand
         PrintFiles(node, screen);
     }
 
-    /// <summary>How far the files of sources are read.</summary>
+    /// <summary>Prints the read position and the lag of each file that the node tails.</summary>
     private static void PrintFiles(JsonElement node, Screen screen)
     {
         var table = new TextTable("source", "file", "position", "size", "lag", "problem");

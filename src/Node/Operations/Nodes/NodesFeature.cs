@@ -4,10 +4,10 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary>Nodes, shards and lanes: how they are, and steering them.</summary>
+/// <summary>Registers the commands and the API that show and control nodes, shards and lanes.</summary>
 internal sealed class NodesFeature : Feature
 {
-    /// <summary>The answers of somebody who can be asked back.</summary>
+    /// <summary>The input for confirmations. Null if standard input is redirected.</summary>
     private static TextReader? Person => Console.IsInputRedirected ? null : Console.In;
 
     public override IEnumerable<Command> CreateCommands() =>

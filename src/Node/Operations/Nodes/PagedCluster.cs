@@ -6,7 +6,8 @@ namespace Weir.Node.Operations.Nodes;
 /// <summary>Filters and sorts the nodes or lanes of a fleet, and cuts one page out of them.</summary>
 internal static class PagedCluster
 {
-    /// <summary>Texts ascend, numbers descend. A key is never null.</summary>
+    /// <summary>The sort keys for nodes. Text sorts in ascending and numbers in descending order. A key is never
+    /// null.</summary>
     private static readonly Dictionary<string, Func<MemberView, NodeNames, IComparable>> MemberKeys = new()
     {
         ["node"] = (member, names) => NodeOrder.GetNameKey(names.Of(member.Id)),

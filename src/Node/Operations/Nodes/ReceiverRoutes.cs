@@ -8,7 +8,8 @@ using Weir.Routing.Delivery.Writers.Sending;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <param name="Problems">The endpoints that accept an invalid request, unless delivery has found that.</param>
+/// <param name="Problems">One for each endpoint that accepts an invalid request, except those that delivery has already
+/// reported.</param>
 internal sealed record ReceiversAnswer(IReadOnlyList<Problem> Problems);
 
 /// <summary>Tests every URL to which this node pushes over HTTP, for <c>weir doctor</c>. Delivery itself never tests a
@@ -19,8 +20,8 @@ internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery deliver
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
 
-    /// <summary>The doctor reads the status next, and must not print the warning that its test has just ended.
-    /// </summary>
+    /// <summary>How long to wait after a test has cleared a warning, so that <c>weir doctor</c> no longer finds that
+    /// warning in the status.</summary>
     private static readonly TimeSpan StatusUpdatedWithin = TimeSpan.FromSeconds(2);
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, AnswerAsync);

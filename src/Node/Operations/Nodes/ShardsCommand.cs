@@ -5,9 +5,8 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary><c>weir shards</c> lists shards with their owners; <c>weir shards rebalance</c> hands back what another
-/// writer
-/// should have.</summary>
+/// <summary><c>weir shards</c> lists shards with their owners. <c>weir shards rebalance</c> redistributes them among
+/// the writers.</summary>
 internal static class ShardsCommand
 {
     public static Command Create()
@@ -50,7 +49,7 @@ internal static class ShardsCommand
             var (id, number) = (shard.Destination, Readable.Count(shard.Shard));
             if (shard.Owner.Length == 0)
             {
-                // Its owner would tell.
+                // Only a shard's owner reports these numbers.
                 table.Add(
                     id, number, new Cell("none", Tone.Bad), Readable.Unknown, Readable.Unknown, Readable.Unknown,
                     Readable.Unknown);

@@ -5,15 +5,15 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary><c>weir lanes discard --streams</c>: lists the selected streams of a backlog, asks, and discards
-/// them.</summary>
+/// <summary><c>weir lanes discard --streams</c> lists the selected streams of a backlog, and discards them after a
+/// confirmation.</summary>
 /// <param name="node">Null for all nodes.</param>
 internal sealed class StreamDiscard(string lane, string selector, string? node, AdminClient client)
 {
     private readonly string _path = $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/discard-streams"
         + $"?selector={Uri.EscapeDataString(selector)}&node={Uri.EscapeDataString(node ?? "")}";
 
-    /// <param name="terminal">Null if nobody can be asked.</param>
+    /// <param name="terminal">The input for the confirmation. Null if the command is not interactive.</param>
     public async Task<int> RunAsync(bool isConfirmed, TextReader? terminal, CancellationToken cancel)
     {
         var found = await client.PostAsync<StreamsDiscarded>($"{_path}&preview=true", null, cancel);

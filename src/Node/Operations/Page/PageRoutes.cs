@@ -7,18 +7,20 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.Page;
 
-/// <summary>The page at <c>/</c>: files that are a part of the program. What they show they ask the API for.</summary>
+/// <summary>Serves the web UI at <c>/</c> from files that are embedded in the binary. The UI gets its data from the
+/// API.</summary>
 internal sealed class PageRoutes : IAdminRoutes
 {
     private const string Start = "index.html";
 
-    /// <summary>The page runs its own files and asks its own node, whatever a log line or a label may hold.</summary>
+    /// <summary>The Content-Security-Policy. The web UI can run only its own files and call only its own node, whatever
+    /// a log line or a label contains.</summary>
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
         + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
         + "require-trusted-types-for 'script'";
 
-    /// <summary>Stands in the addresses that the start names. Another build of Weir has another one, so a browser keeps
-    /// these files for good and asks for the start alone.</summary>
+    /// <summary>The path prefix in the URLs that <c>index.html</c> refers to. It changes with every build, so browsers
+    /// can cache those files permanently and revalidate only <c>index.html</c>.</summary>
     private static readonly string Build = typeof(PageRoutes).Module.ModuleVersionId.ToString("N") + "/";
 
     private static readonly string[] ProxyHeaders =
@@ -41,7 +43,8 @@ internal sealed class PageRoutes : IAdminRoutes
         return Task.CompletedTask;
     }
 
-    /// <summary>A relative address works under any path that a proxy strips.</summary>
+    /// <summary>Returns the URL of the web UI's root: the configured prefix, or else a relative URL, which works under
+    /// any path that a proxy strips.</summary>
     private static string GetRoot(HttpContext context)
     {
         var prefix = context.Features.GetRequiredFeature<PageListener>().Prefix;
@@ -81,7 +84,7 @@ internal sealed class PageRoutes : IAdminRoutes
             await context.Response.Body.WriteAsync(content, context.RequestAborted);
     }
 
-    /// <returns>Null: there is no such file.</returns>
+    /// <returns>The content of the embedded file, or null if it does not exist.</returns>
     private static async Task<byte[]?> ReadAsync(string file)
     {
         await using var stream = typeof(PageRoutes).Assembly.GetManifestResourceStream($"page/{file}");
@@ -91,7 +94,8 @@ internal sealed class PageRoutes : IAdminRoutes
         return content;
     }
 
-    /// <summary>Tells the start page where its files are, and how the request has arrived.</summary>
+    /// <summary>Fills in the placeholders of <c>index.html</c>: the URLs of its files, the access mode, and the host if
+    /// no proxy was detected.</summary>
     private static byte[] FillStart(byte[] start, HttpContext context)
     {
         var request = context.Request;

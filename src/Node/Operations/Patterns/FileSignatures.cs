@@ -23,7 +23,7 @@ internal static class FileSignatures
         _ => null,
     };
 
-    /// <param name="head">After decompression.</param>
+    /// <param name="head">The first bytes of the file, after decompression.</param>
     /// <returns>The format and a command that converts it; null if it may be text that Weir reads.</returns>
     public static string? DescribeUnsupported(ReadOnlySpan<byte> head) => head switch
     {

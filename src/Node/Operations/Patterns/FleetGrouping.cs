@@ -8,24 +8,25 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Patterns;
 
-/// <summary>What the answer of one node is based on.</summary>
+/// <summary>The data that one node's answer is based on.</summary>
 /// <param name="Oldest">The time of its oldest stored line, ns.</param>
-/// <param name="IsCopy">Its store has everything that it sends.</param>
+/// <param name="IsCopy">Whether the node's store has a copy of every line that the node sends.</param>
 internal readonly record struct GroupCoverage(bool HasLines, long Oldest, bool IsCopy);
 
-/// <summary>Collects the groups of all nodes for one request: first those of the stores, then live samples of the
-/// nodes whose lines are in no store. It explains what the result covers.</summary>
+/// <summary>Collects the patterns or error kinds of all nodes for one request, first from their stores and then from
+/// live samples of the nodes whose lines are in no store. Adds notes that explain what the result covers.</summary>
 internal abstract class FleetGrouping(Participation cluster, GroupingRequest request, TimeProvider time)
 {
     private readonly List<Member> _unstored = [];
 
-    // Nodes with a store that their own lines bypass, and writers with a store that gets nothing.
+    // The nodes whose own lines bypass their store, and the writers whose store receives no lines.
     private readonly List<Member> _bypassed = [], _idleWriters = [];
     private bool _hasSampled, _hasCopies, _hasCentralStore;
 
     protected SearchLines Order => request.Order;
 
-    /// <summary>How to read the result. The basis has this list.</summary>
+    /// <summary>Notes for the user on how to interpret the result. <see cref="PatternBasis.Notes"/> is the same
+    /// list.</summary>
     protected List<string> Notes { get; } = [];
 
     /// <summary>The time of the oldest line in any store, ns.</summary>
@@ -39,18 +40,19 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
     /// <summary>The name of the command, for remedies.</summary>
     protected abstract string Command { get; }
 
-    /// <summary>The counts of a sample are scaled to the stored period.</summary>
+    /// <summary>Whether the counts of a live sample are scaled up to the stored period.</summary>
     protected abstract bool Extrapolates { get; }
 
-    /// <summary>The nodes that send lines which no store gets. A writer's store that is the endpoint of the hosts has
-    /// their lines.</summary>
+    /// <summary>The nodes whose lines reach no store. If a writer's store is the hosts' endpoint, their lines count as
+    /// stored.</summary>
     protected List<Member> Uncovered => _hasCentralStore ? _bypassed : [.. _unstored.UnionBy(_bypassed, one => one.Id)];
 
-    /// <summary>The nodes with a store that seems to have the lines, but does not get them.</summary>
+    /// <summary>The nodes whose store appears to have the lines, but does not receive them.</summary>
     protected IEnumerable<Member> Misleading =>
         _hasCentralStore || _unstored.Count == 0 ? _bypassed : _bypassed.UnionBy(_idleWriters, one => one.Id);
 
-    /// <summary>An extrapolated sample of a node whose lines are partly stored would count those twice.</summary>
+    /// <summary>The nodes to take a live sample from. When counts are extrapolated, nodes with partly stored lines are
+    /// excluded, because those lines would count twice.</summary>
     private List<Member> Sampled => Extrapolates ? Uncovered.FindAll(_unstored.Contains) : Uncovered;
 
     private double StoredSeconds => Math.Max(1, ToSeconds(Order.To - Math.Clamp(Oldest, Order.From, Order.To)));
@@ -61,7 +63,7 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
     protected abstract GroupCoverage? FindCoverage(SearchPart answer, bool isSample);
 
     /// <summary>Merges a valid answer. Called for one node at a time.</summary>
-    /// <param name="scale">Extrapolates a sample; 1 for stored lines.</param>
+    /// <param name="scale">The factor that extrapolates a live sample. 1 for stored lines.</param>
     protected abstract void Add(Member node, SearchPart answer, double scale);
 
     protected async Task<PatternBasis> CollectAsync(CancellationToken cancel)

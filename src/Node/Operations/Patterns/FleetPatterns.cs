@@ -22,7 +22,7 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
 
     private bool _hasBacklog;
 
-    /// <summary>Of the stage, if the request has one.</summary>
+    /// <summary>The measured effect of the reduction stage, if the request has one.</summary>
     public StageEffect Effect { get; private set; } = new();
 
     protected override string Command => "patterns";

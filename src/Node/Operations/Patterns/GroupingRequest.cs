@@ -10,8 +10,8 @@ namespace Weir.Node.Operations.Patterns;
 
 internal enum PatternSource { Auto, Store, Live }
 
-/// <summary>Which lines are grouped, into patterns or into kinds of errors.</summary>
-/// <param name="Order">Its period has both ends.</param>
+/// <summary>Selects the lines to group into patterns or into kinds of errors.</summary>
+/// <param name="Order">The search request for the nodes. Both ends of its period are set.</param>
 internal sealed record GroupingRequest(
     SearchLines Order, Roster Roster, IReadOnlyList<Member> Nodes, PatternSource Source, int SampleSeconds)
 {
@@ -37,7 +37,7 @@ internal sealed record GroupingRequest(
         }
     }
 
-    /// <param name="periodDefault">Nanoseconds.</param>
+    /// <param name="periodDefault">The length of the period if the request has no <c>since</c>, in nanoseconds.</param>
     /// <exception cref="InvalidDataException">A parameter is invalid.</exception>
     public static async Task<GroupingRequest> ReadAsync(
         SearchParameters asked, long periodDefault, Participation cluster, TimeProvider time, CancellationToken cancel)
@@ -59,7 +59,7 @@ internal sealed record GroupingRequest(
         var nodes = asked.ReadNodes(roster);
         if (order.From == 0)
         {
-            // For all that is kept, the trend begins at the oldest line.
+            // If the period has no start, the trend begins at the oldest stored line.
             var first = new SearchLines { To = order.To, Tenant = order.Tenant, Limit = 1, IsForward = true };
             if ((await new FleetSearch(cluster, roster, nodes, time).FindAsync(first, cancel)).Lines is [var oldest])
                 order.From = Math.Min(oldest.ReadTime(), order.To);

@@ -10,7 +10,7 @@ internal sealed class LogInput : IDisposable
 
     private readonly Stream _stream;
     private readonly byte[] _head;
-    private readonly IFileContent? _content; // null: a pipe, which is read once
+    private readonly IFileContent? _content; // null for a pipe, which is read only once
     private long? _length; // set by the first pass: the file may grow meanwhile
 
     private LogInput(Stream stream, byte[] head, CompressionFormat? compression)
@@ -21,8 +21,9 @@ internal sealed class LogInput : IDisposable
     }
 
     /// <param name="path">"-" for standard input.</param>
-    /// <param name="isReadTwice">A pipe is then copied to a temporary file, as a compressed one always is.</param>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <param name="isReadTwice">If true, a pipe is copied to a temporary file. A compressed pipe is always
+    /// copied.</param>
+    /// <exception cref="IOException">The input cannot be read.</exception>
     public static LogInput Open(string path, bool isReadTwice)
     {
         if (Directory.Exists(path)) throw new IOException("it is a directory; specify a file");
@@ -42,7 +43,7 @@ internal sealed class LogInput : IDisposable
     }
 
     /// <summary>Reads the text from its start, without NUL characters. A chunk is valid until the next one.</summary>
-    /// <exception cref="IOException">It is damaged, or in a format that Weir does not read.</exception>
+    /// <exception cref="IOException">The input is damaged, or has a format that Weir does not read.</exception>
     public IEnumerable<ReadOnlyMemory<byte>> ReadText()
     {
         var bytes = new byte[ChunkBytes];

@@ -8,8 +8,8 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Operations.Patterns;
 
 /// <summary>A pattern as the API shows it.</summary>
-/// <param name="Expression">RE2; matches all its lines.</param>
-/// <param name="Share">Of all bytes, from 0 to 1.</param>
+/// <param name="Expression">An RE2 expression that matches all lines of the pattern.</param>
+/// <param name="Share">The pattern's share of all bytes, from 0 to 1.</param>
 /// <param name="Trend">Stored lines in equal parts of the period.</param>
 /// <param name="Change">"new", "growing" or "".</param>
 internal sealed record PatternAnswer(
@@ -21,7 +21,7 @@ internal sealed record OtherLines(long Lines, long Bytes, double Share);
 
 /// <param name="Source">"store", "live", "mixed" or "file".</param>
 /// <param name="Seconds">The time that the counts cover; 0 for a file.</param>
-/// <param name="Notes">How to read the figures.</param>
+/// <param name="Notes">Notes for the user on how to interpret the figures.</param>
 internal sealed record PatternBasis(
     string Source, double Seconds, IReadOnlyList<string> Notes, SearchReach? Searched = null)
 {
@@ -31,8 +31,8 @@ internal sealed record PatternBasis(
 internal sealed record PatternsAnswer(
     IReadOnlyList<PatternAnswer> Patterns, OtherLines Other, long Lines, long Bytes, PatternBasis Basis);
 
-/// <param name="Stage">In Alloy syntax.</param>
-/// <param name="Reason">Under which the ledger counts the dropped lines.</param>
+/// <param name="Stage">The stage in Alloy syntax.</param>
+/// <param name="Reason">The reason under which the ledger counts the dropped lines.</param>
 /// <param name="AlsoMatches">Other patterns, with the counts of their matching lines.</param>
 /// <param name="Places">Where to add the stage. Empty if no node knows a source of lines.</param>
 internal sealed record StageAnswer(
@@ -47,7 +47,8 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
 
     private const int GrowthFactorMin = 2;
 
-    /// <summary>Fewer lines double by chance.</summary>
+    /// <summary>The minimum number of lines for a pattern to count as growing. Smaller counts can double by
+    /// chance.</summary>
     private const int GrowingLinesMin = 10;
 
     private readonly List<Pattern> _patterns = table.Complete().FindAll(pattern => pattern.Lines > 0);
@@ -63,7 +64,8 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
             new OtherLines(other.Lines, other.Bytes, Divide(other.Bytes, bytes)), lines, bytes, basis);
     }
 
-    /// <summary>For a table of the lines that the stage matches.</summary>
+    /// <summary>Describes the effect of a stage. The report's table must contain only the lines that the stage
+    /// matches.</summary>
     public StageAnswer DescribeStage(ReductionStage stage, StageEffect effect)
     {
         var (others, warnings) = (_patterns.FindAll(pattern => pattern.Id != stage.Id), new List<string>());

@@ -69,7 +69,8 @@ internal sealed class PatternPrinter(Screen screen, TextWriter errors, bool isJs
         if (screen.Width is not null) errors.WriteLine("To get a stage for a pattern, add --drop ID or --sample ID.");
     }
 
-    /// <summary>The output is valid Alloy syntax: all but the stage is a comment.</summary>
+    /// <summary>Prints the stage. Standard output is valid Alloy syntax, because all other text is in
+    /// comments.</summary>
     private void PrintStage(StageAnswer answer)
     {
         void Comment(string text) => screen.Output.WriteLine($"// {Readable.Line(text)}");

@@ -49,7 +49,7 @@ internal sealed class PatternRoutes(Participation cluster, TimeProvider time) : 
         SearchParameters asked, GroupLines lines, CancellationToken cancel)
     {
         var request = await GroupingRequest.ReadAsync(asked, PeriodDefault, cluster, time, cancel);
-        _ = LogFilter.Parse(request.Order.Filter); // rejects a kind of error
+        _ = LogFilter.Parse(request.Order.Filter); // throws if the filter selects a kind of error
         request.Order.Group = lines;
         var fleet = new FleetPatterns(cluster, request, time);
         return (await fleet.GroupAsync(cancel), fleet.Effect);

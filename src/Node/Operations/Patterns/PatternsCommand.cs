@@ -8,7 +8,8 @@ using Weir.Routing.Expressions.Grouping;
 
 namespace Weir.Node.Operations.Patterns;
 
-/// <summary><c>weir patterns</c>: which messages make up the volume, and a stage that reduces one of them.</summary>
+/// <summary><c>weir patterns</c> shows which messages make up the log volume, and can print a stage that reduces one of
+/// them.</summary>
 internal sealed class PatternsCommand
 {
     private readonly AdminClient.Options _asking = new();

@@ -3,18 +3,19 @@ using Weir.Routing.Expressions.Grouping;
 
 namespace Weir.Node.Operations.Patterns;
 
-/// <summary>Where a stage affects the lines of some sources.</summary>
-/// <param name="Process">The id of the <c>loki.process</c> to add it to; "" if these lines pass none.</param>
+/// <summary>Where in the configuration to add a stage so that it affects the lines of these sources.</summary>
+/// <param name="Process">The id of the <c>loki.process</c> that should get the stage. Empty if these lines pass through
+/// none.</param>
 /// <param name="Advice">What to do, as a sentence.</param>
 internal sealed record StagePlace(IReadOnlyList<string> Sources, string Process, string Advice);
 
-/// <summary>Merges the paths of all nodes, and finds those that the lines of a pattern take.</summary>
+/// <summary>Merges the pipeline paths of all nodes, and finds the paths that a pattern's lines take.</summary>
 internal sealed class StagePlaces
 {
     private const int PlacesMax = 20;
     private const int NamedSourcesMax = 5;
 
-    /// <summary>The services of each path. The key has none.</summary>
+    /// <summary>The services whose lines take each path. The keys have an empty list of services.</summary>
     private readonly Dictionary<LinePath, HashSet<string>> _services = [];
 
     /// <summary>Some node runs a Promtail file.</summary>
@@ -32,7 +33,8 @@ internal sealed class StagePlaces
         }
     }
 
-    /// <summary>Also gives the stage in YAML if a node needs that.</summary>
+    /// <summary>Finds where to add the stage. If a node runs a Promtail file, the result also has the stage in
+    /// YAML.</summary>
     public List<StagePlace> Find(Pattern? pattern, ReductionStage stage)
     {
         if (!HasPromtail) return Find(pattern);
@@ -40,8 +42,8 @@ internal sealed class StagePlaces
         return [.. HasAlloy ? Find(pattern) : [], new StagePlace([], "", advice + stage.ToPromtail())];
     }
 
-    /// <param name="pattern">Null if no line of it was seen.</param>
-    /// <returns>The places for all sources, if it is unknown which of them send the pattern.</returns>
+    /// <param name="pattern">Null if no line of the pattern was seen.</param>
+    /// <returns>The places for the sources that send the pattern, or for all sources if that is unknown.</returns>
     public List<StagePlace> Find(Pattern? pattern)
     {
         var services = pattern?.Services ?? [];
@@ -57,12 +59,13 @@ internal sealed class StagePlaces
         ];
     }
 
-    /// <summary>The block of an earlier advice may be there already.</summary>
+    /// <summary>Lists unused labels for a new <c>loki.process</c>. The user may already have added one after earlier
+    /// advice.</summary>
     private IEnumerable<string> ListFreeLabels() => Enumerable.Range(1, int.MaxValue)
         .Select(number => number == 1 ? "reduce" : $"reduce_{number}")
         .Where(label => !_services.Keys.Any(path => path.Process.Split('.')[^1] == label));
 
-    /// <param name="labels">For new blocks.</param>
+    /// <param name="labels">Unused labels for new <c>loki.process</c> blocks.</param>
     private static StagePlace Describe(List<LinePath> paths, bool isKnown, Queue<string> labels)
     {
         string[] sources = [.. paths.Select(path => path.Source).Distinct()];

@@ -6,11 +6,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>Which node a command asks.</summary>
+/// <summary>The <c>--addr</c> option, which selects the node that a command calls.</summary>
 internal static partial class AdminAddress
 {
-    /// <param name="whose">Whose address it is.</param>
-    /// <param name="standard">Counts unless another one is given.</param>
+    /// <param name="whose">The option's help text.</param>
+    /// <param name="standard">The default address.</param>
     public static Option<string> Option(
         string whose = "Address of the node's API.", string standard = "127.0.0.1:12345") => new("--addr", "--address")
     {
@@ -23,7 +23,7 @@ internal static partial class AdminAddress
         $"weir: --addr {address.Brief}: expected an address such as 127.0.0.1:12345";
 
     /// <param name="path">Appended to the path of the address.</param>
-    /// <exception cref="UriFormatException">It is no address.</exception>
+    /// <exception cref="UriFormatException">The address is invalid.</exception>
     public static Uri Url(string address, string path)
     {
         var node = Parse(new DisplayUrl(address).Bare);
@@ -32,7 +32,7 @@ internal static partial class AdminAddress
     }
 
     /// <returns>Null unless the address has a user name and password.</returns>
-    /// <exception cref="UriFormatException">It is no address.</exception>
+    /// <exception cref="UriFormatException">The address is invalid.</exception>
     public static AuthenticationHeaderValue? FindPassword(string address)
     {
         var credentials = Encoding.UTF8.GetBytes(Uri.UnescapeDataString(Parse(address).UserInfo));
@@ -45,7 +45,8 @@ internal static partial class AdminAddress
         return url.Scheme is "http" or "https" ? url : throw new UriFormatException("expected http or https");
     }
 
-    /// <summary>The URL of a probe or of the store names the node too. Any other path is a proxy's prefix.</summary>
+    /// <summary>Matches the path of a probe or of the store's push API, which is removed from an address. Any other
+    /// path is kept as a proxy's prefix.</summary>
     [GeneratedRegex("(/-/(ready|healthy|reload)|/ready|/loki/api/v1/push)$")]
     private static partial Regex OwnRoute();
 }

@@ -15,17 +15,17 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>The node did not do what was asked; the message is for the operator.</summary>
+/// <summary>A request to the node failed. The message is meant for the operator.</summary>
 internal sealed class AdminRefusalException(string message) : Exception(message)
 {
-    /// <summary>It does not know the route: it is of an older version.</summary>
+    /// <summary>The node does not know the route, as when it runs an older version.</summary>
     public bool IsUnknownRoute { get; init; }
 
     /// <summary>The status was 5xx, as from a proxy while the node restarts.</summary>
     public bool IsTemporary { get; init; }
 }
 
-/// <summary>Asks a node's admin endpoint for a command.</summary>
+/// <summary>The HTTP client with which a command calls a node's admin API.</summary>
 internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter errors)
 {
     private string _lastWarning = "";
@@ -40,7 +40,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
     public OtherNodes Others { get; init; } = OtherNodes.None;
 
-    /// <summary>The same node, asked for another screen.</summary>
+    /// <summary>Returns a client for the same node that prints to another screen.</summary>
     public AdminClient For(Screen other) =>
         new(http, other with { Caller = screen.Caller }, errors) { Others = Others };
 
@@ -50,8 +50,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         RemedySteps = [.. problem.RemedySteps.Select(step => screen.CompleteRemedy(step, problem.Commands))],
     };
 
-    /// <param name="json">How the answer is written; null: as most are.</param>
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    /// <param name="json">The serializer options for the response. Null for the default ones.</param>
+    /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<T> GetAsync<T>(string path, CancellationToken cancel, JsonSerializerOptions? json = null)
     {
         using var answer = await CheckedAsync(await http.GetAsync(Locate(path), cancel), cancel);
@@ -68,7 +68,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         };
     }
 
-    /// <returns>Null from a node of a version that has none.</returns>
+    /// <returns>Null if the node is too old to have an overview.</returns>
     public async Task<ClusterOverview?> FindOverviewAsync(CancellationToken cancel)
     {
         try
@@ -81,24 +81,24 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         }
     }
 
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<string> GetTextAsync(string path, CancellationToken cancel)
     {
         using var answer = await CheckedAsync(await http.GetAsync(Locate(path), cancel), cancel);
         return await answer.Content.ReadAsStringAsync(cancel);
     }
 
-    /// <summary>The answer as it came, whether the node did what was asked or not.</summary>
+    /// <summary>Sends a POST request, and returns the response text on success or a 400.</summary>
     public async Task<(bool IsDone, string Text)> PostTextAsync(string path, CancellationToken cancel)
     {
         using var answer = await http.PostAsync(Locate(path), null, cancel);
-        // Who may not ask at all is told how.
+        // Other failures throw, for example with a message on how to authenticate.
         if (answer.StatusCode != HttpStatusCode.BadRequest) await CheckedAsync(answer, cancel);
         return (answer.IsSuccessStatusCode, (await answer.Content.ReadAsStringAsync(cancel)).TrimEnd());
     }
 
-    /// <summary>A part of a list that comes in pages. Who could not be asked is named in a line of errors.</summary>
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    /// <summary>Gets one page of a list, and names any nodes that did not answer on stderr.</summary>
+    /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<List<T>> GetPageAsync<T>(string path, CancellationToken cancel)
     {
         using var answer = await CheckedAsync(await http.GetAsync(Locate(path), cancel), cancel);
@@ -106,28 +106,28 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         return await ReadAsync<List<T>>(answer, cancel);
     }
 
-    /// <summary>What nodes are called, as the node that is asked knows them.</summary>
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    /// <summary>Gets the names of all nodes that the answering node knows.</summary>
+    /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<NodeNames> GetNamesAsync(CancellationToken cancel) =>
         NamesOf(await GetAsync<List<MemberView>>("/api/v1/nodes", cancel));
 
-    /// <summary>The path of a node's details. An older node knows others by their ids alone.</summary>
-    /// <param name="node">Its name or id.</param>
+    /// <summary>The API path of a node's details. It uses the id, as older nodes know only ids.</summary>
+    /// <param name="node">The node's name or id.</param>
     public static string PathOf(string node, NodeNames names) =>
         $"/api/v1/nodes/{Uri.EscapeDataString(names.Find(node) is [var id] ? id : node)}";
 
     public static NodeNames NamesOf(IEnumerable<MemberView> members) => new(members.Select(member => (
         member.Id, member.Name, member.Condition is MemberCondition.Alive or MemberCondition.Late)));
 
-    /// <summary>Prints the answer as it came.</summary>
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    /// <summary>Prints the response body as it is.</summary>
+    /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<int> PrintAsync(string path, CancellationToken cancel)
     {
         await Output.WriteLineAsync((await GetTextAsync(path, cancel)).TrimEnd());
         return 0;
     }
 
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<T> PostAsync<T>(string path, object? body, CancellationToken cancel)
     {
         using var content = body is null ? null : JsonContent.Create(body, JsonText.TypeOf<object>());
@@ -143,15 +143,15 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         return await ReadAsync<T>(answer, cancel);
     }
 
-    /// <summary>Names the nodes whose part a list lacks, on stderr.</summary>
+    /// <summary>Prints to stderr which nodes are missing from a list.</summary>
     public void PrintMissing(IEnumerable<string>? missing)
     {
         foreach (var reason in missing ?? [])
             errors.WriteLine(Readable.Line($"weir: the list is incomplete: {reason}"));
     }
 
-    /// <summary>Opens an answer that comes bit by bit; without limit in time.</summary>
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    /// <summary>Opens a streaming response. Reading its body has no timeout.</summary>
+    /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<Stream> OpenAsync(string path, CancellationToken cancel)
     {
         var answer = await http.GetAsync(Locate(path), HttpCompletionOption.ResponseHeadersRead, cancel);
@@ -176,7 +176,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 };
             }
 
-            // The commands in a 403 describe the rights of a token, and are no next step.
+            // The commands in a 403 describe a token's rights, and are not suggestions to run.
             if (answer.StatusCode != HttpStatusCode.Forbidden)
             {
                 var commands = ErrorResponse.FindCommands(answer) ?? OlderResponses.ListCommands(text);
@@ -211,7 +211,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             + (hasToken ? "; the supplied token is invalid" : "");
     }
 
-    /// <summary>Relative, so that the path of the node's address is kept.</summary>
+    /// <summary>Makes the path relative, so that a path prefix in the node's address is kept.</summary>
     private static string Locate(string path) => path.TrimStart('/');
 
     private async Task<T> ReadAsync<T>(
@@ -230,10 +230,10 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     }
 
     /// <summary>The options of every command that asks a node.</summary>
-    /// <param name="address">Who is asked.</param>
+    /// <param name="address">The option with the node's address.</param>
     internal sealed class Options(Option<string> address)
     {
-        /// <summary>As often as nodes say how they are.</summary>
+        /// <summary>The refresh interval, equal to how often nodes publish their state.</summary>
         private static readonly TimeSpan WatchEvery = MembershipLimits.PublishEvery;
 
         private readonly Option<bool> _watch = new("--watch", "-w")
@@ -246,14 +246,14 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             Description = $"File with the API token. Default: the token in {AdminToken.Variable}.",
         };
 
-        /// <summary>Those of a command that asks a node.</summary>
+        /// <summary>Uses the standard <c>--addr</c> option.</summary>
         public Options()
             : this(AdminAddress.Option())
         {
         }
 
-        /// <param name="command">Gets them, with all below it.</param>
-        /// <param name="canBeWatched">Itself, not what is below it.</param>
+        /// <param name="command">The command that gets the options, along with its subcommands.</param>
+        /// <param name="canBeWatched">Adds <c>--watch</c> to the command, but not to its subcommands.</param>
         public void AddTo(Command command, bool canBeWatched = false)
         {
             if (canBeWatched) command.Add(_watch);
@@ -263,8 +263,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             command.Add(_token);
         }
 
-        /// <summary>Runs a command against the node; a failure is said in one line.</summary>
-        /// <param name="failure">The exit code where the node could not be asked.</param>
+        /// <summary>Runs a command against the node, and prints a failure as one line.</summary>
+        /// <param name="failure">The exit code if the request fails.</param>
         /// <returns>The exit code.</returns>
         public async Task<int> AskAsync(
             ParseResult parsed, Func<AdminClient, CancellationToken, Task<int>> ask, CancellationToken cancel,
@@ -324,8 +324,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
         public bool HasAddress(ParseResult parsed) => parsed.GetResult(address) is { Implicit: false };
 
-        /// <summary>For commands that also work without a node.</summary>
-        /// <returns>Null if no node gives that answer in time.</returns>
+        /// <summary>Sends an optional GET request, for commands that also work without a node.</summary>
+        /// <returns>Null if the request fails or times out.</returns>
         public async Task<T?> TryGetAsync<T>(ParseResult parsed, string path, TimeSpan within, CancellationToken cancel)
             where T : class
         {
@@ -348,7 +348,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         {
             while (true)
             {
-                // As a whole: half a picture would flicker.
+                // Buffer the whole frame, because partial output would flicker.
                 await using var frame = new StringWriter();
                 var screen = Screen.Of(client.Output);
                 await ask(client.For(screen with { Output = frame }), cancel);

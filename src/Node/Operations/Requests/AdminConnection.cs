@@ -9,9 +9,10 @@ namespace Weir.Node.Operations.Requests;
 /// <summary>Chooses the address and the credentials with which a command reaches its node.</summary>
 internal static class AdminConnection
 {
-    /// <param name="startWait">How long to wait for a local service that starts.</param>
-    /// <exception cref="UriFormatException">The option has no address.</exception>
-    /// <exception cref="ServiceDownException">The node is the local service, which does not run.</exception>
+    /// <param name="startWait">How long to wait for a local service that is still starting.</param>
+    /// <exception cref="UriFormatException">The option's value is not a valid address.</exception>
+    /// <exception cref="ServiceDownException">The node is the local service, and that service is not
+    /// running.</exception>
     public static async Task<HttpClient> CreateAsync(
         ParseResult parsed, Option<string> address, string? givenToken, TimeSpan startWait, CancellationToken cancel)
     {
@@ -38,7 +39,7 @@ internal static class AdminConnection
     {
         var handler = Dialer.CreateHandler();
         handler.UseProxy = !hasLocalToken; // that token must not leave this host
-        handler.AllowAutoRedirect = !hasPassword; // a redirect drops only Authorization
+        handler.AllowAutoRedirect = !hasPassword; // a redirect drops Authorization but would forward the token header
         return handler;
     }
 }

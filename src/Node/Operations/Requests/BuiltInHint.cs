@@ -2,10 +2,12 @@ using Weir.Node.Platform;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <param name="BuiltIn">The running configuration as a file; null unless it is the built-in one.</param>
+/// <param name="BuiltIn">The running configuration as the text of a file. Null unless the node runs the built-in
+/// configuration.</param>
 internal sealed record BuiltInAnswer(string? BuiltIn);
 
-/// <summary>Completes advice to change the configuration, on a node that has no file to edit.</summary>
+/// <summary>Explains how to change the configuration of a node that runs the built-in one, and so has no file to
+/// edit.</summary>
 internal static class BuiltInHint
 {
     public const string Path = "/api/v1/configuration?built_in=true";
@@ -13,7 +15,7 @@ internal static class BuiltInHint
     private const string Variables = $"{WeirVariables.LokiUrl}, {WeirVariables.LokiTenant}, {WeirVariables.LokiUser} "
         + $"and {WeirVariables.LokiPassword} set its endpoint; Compose has them in .env. To change another setting";
 
-    /// <summary>On stderr, so that piped output stays as it is.</summary>
+    /// <summary>Prints the hint to stderr, so that piped output is unchanged.</summary>
     public static async Task PrintAsync(AdminClient client, CancellationToken cancel)
     {
         try

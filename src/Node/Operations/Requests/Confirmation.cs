@@ -1,6 +1,6 @@
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>Asks back before something that cannot be undone.</summary>
+/// <summary>Asks the user to confirm an action that cannot be undone.</summary>
 internal static class Confirmation
 {
     public static Task<bool> AskAsync(

@@ -13,8 +13,8 @@ internal sealed record KnownLabels(IReadOnlyList<KnownLabel> Labels);
 /// <summary>The part of a search result that hints need.</summary>
 internal sealed record MatchingLines(IReadOnlyList<MatchingLine> Lines);
 
-/// <summary>Prints the advice for a filter. A command runs the adviser itself, so that it works with older nodes.
-/// </summary>
+/// <summary>Prints suggested corrections for a filter. The command runs <see cref="FilterAdviser"/> itself, so that
+/// hints also work with older nodes.</summary>
 internal static class FilterHints
 {
     public const string ServicesPath = "/api/v1/services/status";
@@ -54,7 +54,8 @@ internal static class FilterHints
         return known?.Services ?? [];
     }
 
-    /// <summary>Asks within the caller's tenant, where the suggested command will search.</summary>
+    /// <summary>Sends a GET request for the caller's tenant, which the suggested command will search. Returns null on
+    /// failure.</summary>
     private static async Task<T?> FindAsync<T>(AdminClient client, string path, CancellationToken cancel)
         where T : class
     {

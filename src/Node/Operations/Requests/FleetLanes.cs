@@ -6,10 +6,12 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>Collects the tenants of a fleet: the lanes of all nodes, and the entries of all writers.</summary>
+/// <summary>Collects the states of a fleet's nodes with all their lanes, including the lanes that writers have
+/// configured, to list the tenants.</summary>
 internal static class FleetLanes
 {
-    /// <summary>Nodes that are asked for all their lanes. Each answer can have megabytes.</summary>
+    /// <summary>The maximum number of nodes that are asked for all their lanes. Each answer can be megabytes
+    /// long.</summary>
     private const int AskedMax = 64;
 
     /// <param name="directories">Null unless this node is a writer of a fleet.</param>

@@ -9,7 +9,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>Answers a request with what a node answers to one of its own.</summary>
+/// <summary>Sends requests to other nodes on behalf of an API call, and relays or collects their answers.</summary>
 internal static class NodeAnswers
 {
     /// <summary>Header that names nodes whose part is missing from an answer, and why.</summary>
@@ -17,10 +17,11 @@ internal static class NodeAnswers
 
     public const string OverviewPath = "/api/v1/overview";
 
-    /// <summary>Nodes that one question is under way to: a quarter of what a node may ask at a time.</summary>
+    /// <summary>The maximum number of nodes that are asked concurrently: a quarter of a node's limit on open
+    /// requests.</summary>
     private const int AskedMax = 256;
 
-    /// <param name="node">Its id, or its name.</param>
+    /// <param name="node">The node's id or name.</param>
     /// <param name="convert">Makes the response; null passes the answer on unchanged.</param>
     public static async Task AskAsync(
         HttpContext context, Participation cluster, string node, Request request,
@@ -50,7 +51,8 @@ internal static class NodeAnswers
     }
 
     /// <summary>Asks all live nodes, many at the same time.</summary>
-    /// <param name="make">Called for each node: a request gets an id when it is sent.</param>
+    /// <param name="make">Creates a separate request for each node, because a request gets an id when it is
+    /// sent.</param>
     public static async Task<IReadOnlyList<(string Node, NodeAnswer Answer)>> AskAllAsync(
         Participation cluster, Func<Request> make, CancellationToken cancel)
     {
@@ -64,7 +66,7 @@ internal static class NodeAnswers
 
     /// <summary>Counts the lines of streams on all live nodes.</summary>
     /// <param name="since">Hours since the Unix epoch.</param>
-    /// <returns>The counts of each node, and what went wrong on the others.</returns>
+    /// <returns>The counts of each node that answered, and the errors of the others.</returns>
     public static async Task<(IReadOnlyList<StreamCounts> Counts, IReadOnlyList<string> Errors)> CountStreamsAsync(
         Participation cluster, string selector, int since, CancellationToken cancel)
     {
@@ -93,8 +95,8 @@ internal static class NodeAnswers
             .Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Sets <see cref="MissingHeader"/>. It holds only ASCII, and an error may be in its host's language.
-    /// </summary>
+    /// <summary>Sets <see cref="MissingHeader"/>. Other characters than printable ASCII, as in a localised error,
+    /// become question marks.</summary>
     public static void NameMissing(HttpContext context, List<string> missing)
     {
         if (missing.Count == 0) return;
@@ -105,9 +107,9 @@ internal static class NodeAnswers
     public static T Read<T>(in NodeAnswer answer) =>
         JsonText.Read<T>(answer.Json.Span);
 
-    /// <param name="node">Its id, or its name.</param>
+    /// <param name="node">The node's id or name.</param>
     /// <param name="id">Null when false is returned.</param>
-    /// <param name="problem">Why no node, or more than one, is meant; "" when true is returned.</param>
+    /// <param name="problem">Explains that no node or several nodes match. Empty on success.</param>
     public static bool TryFind(
         Participation cluster, string node, [NotNullWhen(true)] out string? id, out string problem)
     {

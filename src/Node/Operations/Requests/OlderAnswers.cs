@@ -3,11 +3,11 @@ using Weir.Routing.Cluster.Overview;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>A node of an older version leaves out the fields that came later. They are read as null, whatever their
-/// types say.</summary>
+/// <summary>Fills in the fields that an older node omits. They deserialize as null even if their types are not
+/// nullable.</summary>
 internal static class OlderAnswers
 {
-    /// <returns>The answer with empty lists and texts in their place.</returns>
+    /// <returns>The answer, with defaults such as empty lists and strings for the missing fields.</returns>
     public static object Complete(object answer) => answer switch
     {
         ClusterAnswer cluster => cluster with

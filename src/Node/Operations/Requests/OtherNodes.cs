@@ -4,7 +4,7 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>The other units that run Weir on this host. A command without <c>--addr</c> names them, and a check
+/// <summary>The other systemd units that run Weir on this host. A command without <c>--addr</c> names them, and a check
 /// includes them, so that one healthy node does not hide a broken one.</summary>
 internal sealed class OtherNodes(IReadOnlyList<ServiceUnit> units)
 {
@@ -20,7 +20,7 @@ internal sealed class OtherNodes(IReadOnlyList<ServiceUnit> units)
         return new OtherNodes(found.Others);
     }
 
-    /// <summary>A problem outranks a node that cannot be asked.</summary>
+    /// <summary>Returns the worse of two exit codes. A failed check outranks a node that cannot be reached.</summary>
     public static int Combine(int code, int other) =>
         code == ExitCodes.Failed || other == ExitCodes.Failed ? ExitCodes.Failed : Math.Max(code, other);
 
@@ -30,7 +30,7 @@ internal sealed class OtherNodes(IReadOnlyList<ServiceUnit> units)
         AdminClient client, Func<AdminClient, CancellationToken, Task<int>> check, CancellationToken cancel) =>
         Combine(await check(client, cancel), await CheckAsync(client, check, cancel));
 
-    /// <summary>Runs a check on each of the others.</summary>
+    /// <summary>Runs a check on each of the other nodes.</summary>
     /// <returns>The worst exit code.</returns>
     public async Task<int> CheckAsync(
         AdminClient client, Func<AdminClient, CancellationToken, Task<int>> check, CancellationToken cancel)

@@ -34,7 +34,7 @@ internal static class ProgressEvents
 
     /// <param name="showProgress">Gets the JSON of each progress event.</param>
     /// <returns>The JSON of the report.</returns>
-    /// <exception cref="AdminRefusalException">The node refused, or sent no report.</exception>
+    /// <exception cref="AdminRefusalException">The node rejected the request, or sent no report.</exception>
     public static async Task<byte[]> ReadAsync(
         AdminClient client, string path, Action<byte[]> showProgress, CancellationToken cancel)
     {

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>From when on the ledger is asked.</summary>
+/// <summary>The <c>--since</c> option of the commands that read the ledger's hourly counts.</summary>
 internal static class SinceOption
 {
     public static Option<string> Create() => new("--since")

@@ -3,13 +3,14 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>The parameter <c>since</c> of what counts by the hour: a duration or a time.</summary>
+/// <summary>Parses the <c>since</c> parameter of the routes that count by the hour. It is a duration or a
+/// time.</summary>
 internal static class SinceParameter
 {
     private static readonly TimeSpan Default = TimeSpan.FromHours(24);
 
-    /// <param name="text">"": a day.</param>
-    /// <param name="since">The beginning of its hour.</param>
+    /// <param name="text">The parameter's value. Empty means the last 24 hours.</param>
+    /// <param name="since">The parsed time, rounded down to the hour.</param>
     public static bool TryRead(string text, DateTimeOffset now, out DateTimeOffset since)
     {
         var ago = Default;

@@ -8,10 +8,11 @@ namespace Weir.Node.Operations.Search;
 
 /// <summary>Adds the lines that wait in the spool to a scan for patterns. After a burst, they are neither stored nor
 /// in a live sample.</summary>
-/// <param name="copiedFrom">The local copy has the waiting lines from this time on, ns.</param>
+/// <param name="copiedFrom">The time from which the local copy already has the backlog's lines, in Unix
+/// nanoseconds.</param>
 internal sealed class BacklogPatterns(ISpool spool, NodeDelivery delivery, PatternScan patterns, long copiedFrom)
 {
-    // Compressed. A smaller or younger backlog says less about the volume than a live sample.
+    // The minimum compressed size and age of a backlog. Below them, a live sample shows the volume better.
     private const long BytesMin = 64 * 1024;
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(2);
 

@@ -6,16 +6,18 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Prints lines or entries with those around them, as <c>grep -C</c> does: each once.</summary>
+/// <summary>Prints matching lines or entries with their context, like <c>grep -C</c>. No line is printed
+/// twice.</summary>
 internal sealed class ContextPrinter(AdminClient client, LinePrinter printer, int around)
 {
-    /// <summary>A node takes 200 requests at once, and then 50 a second.</summary>
+    /// <summary>The number of requests that are sent without a delay. A node's rate limit allows a burst of 200, and
+    /// then 50 per second.</summary>
     private const int UnpacedMax = 100;
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(25);
 
-    /// <param name="matches">Oldest first; each is a line, or the lines of an entry.</param>
-    /// <returns>What was not searched.</returns>
+    /// <param name="matches">The matches, oldest first. Each is a single line, or the lines of an entry.</param>
+    /// <returns>Messages about the nodes that were not fully searched.</returns>
     public async Task<List<string>> PrintAsync(List<List<LineAnswer>> matches, CancellationToken cancel)
     {
         var (missing, printed) = (new List<string>(), new HashSet<(string, string, string, string)>());
@@ -27,7 +29,7 @@ internal sealed class ContextPrinter(AdminClient client, LinePrinter printer, in
             missing.AddRange(answer.Searched.Missing);
             var entries = answer.GroupEntries();
             var at = entries.FindIndex(entry => KeyOf(entry) == KeyOf(match));
-            // A stage has changed its text, or it has left the node meanwhile.
+            // The match is missing if a stage changed its text, or if the node no longer has it.
             if (at < 0) entries.Insert(at = entries.Count(entry => entry[0].ReadTime() < match[0].ReadTime()), match);
             var group = entries[Math.Max(0, at - around)..Math.Min(entries.Count, at + around + 1)];
             if (printed.Count > 0 && !printed.Contains(KeyOf(group[0]))) printer.PrintGap();

@@ -7,10 +7,10 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>How long the local copy keeps lines. A lower value in minutes waits for a day before it deletes the
-/// history, because people write <c>3m</c> for three months.</summary>
+/// <summary>How long the local copy keeps lines. A reduction to a value in minutes takes effect only after a day,
+/// because people write <c>3m</c> for three months and would lose their history.</summary>
 /// <param name="Age">The configured retention.</param>
-/// <param name="Former">Applies until <paramref name="AppliesAt"/>.</param>
+/// <param name="Former">The earlier retention, which applies until <paramref name="AppliesAt"/>.</param>
 /// <seealso href="docs/formats/store-retention.md"/>
 internal sealed partial record CopyRetention(
     TimeSpan Age, TimeSpan Former = default, DateTimeOffset AppliesAt = default)
@@ -44,7 +44,8 @@ internal sealed partial record CopyRetention(
         return next;
     }
 
-    /// <summary>For a run without a retention, after which any retention is a lower one.</summary>
+    /// <summary>Deletes the recorded retention. Called for a run without one, so that any later retention counts as a
+    /// reduction.</summary>
     public static void Forget(string folder) => File.Delete(Path.Combine(folder, FileName));
 
     private static CopyRetention? Load(string path)

@@ -35,7 +35,7 @@ internal sealed class EntrySearch(FleetSearch fleet, SearchLines search, TimePro
         Full,
     }
 
-    /// <returns>The entries in the order of the search, each top down.</returns>
+    /// <returns>The entries in the order of the search. The lines of each entry are oldest first.</returns>
     public async Task<LinesAnswer> FindAsync(CancellationToken cancel)
     {
         using var timeUp = new CancellationTokenSource(SearchLimits.FleetTimeMax, time);
@@ -71,7 +71,7 @@ internal sealed class EntrySearch(FleetSearch fleet, SearchLines search, TimePro
     {
         var matcher = new FilterMatcher(_filter);
         var entries = FoundEntries.Join(matches, near.Lines, search.IsForward);
-        // If not even the nearest entry fits, a part of it is better than nothing.
+        // If even the nearest entry is incomplete, return the fetched part instead of nothing.
         var stopsAtEdge = near.IsFull && entries.Length > 0 && !entries[0].MayCross(near.Edge, search.IsForward);
         foreach (var (i, entry) in entries.Index())
         {

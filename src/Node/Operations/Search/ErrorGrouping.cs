@@ -13,15 +13,17 @@ namespace Weir.Node.Operations.Search;
 /// <summary>The entries of one kind of error on one node. Nodes exchange it as JSON.</summary>
 internal sealed class ErrorKind
 {
-    /// <summary>Entries that keep coming for longer are no first read: their program has a wrong clock.</summary>
+    /// <summary>Entries that span more time than this are not a first read of old lines. Their program has a wrong
+    /// clock.</summary>
     private const long FirstReadMax = 300 * UnixNanoseconds.PerSecond;
 
     public string Id { get; set; } = "";
 
-    /// <summary>The id that 0.5.0 gives to all its entries; null if they have several.</summary>
+    /// <summary>The id that release 0.5.0 gives to these entries. Null if they have several such ids.</summary>
     public string? BaseId { get; set; }
 
-    /// <summary>The id that 0.6.0 gives to one of its entries; null in a row of merged kinds.</summary>
+    /// <summary>The id that release 0.6.0 gives to one of the entries. Null if merged kinds have different
+    /// ones.</summary>
     public string? FormerId { get; set; }
 
     /// <summary>From <see cref="ServiceName.FindFormer"/>.</summary>
@@ -30,7 +32,8 @@ internal sealed class ErrorKind
     /// <summary>From <see cref="ServiceIdentity.FindFormerWorkload"/>, for the latest entry.</summary>
     public string? FormerWorkload { get; set; }
 
-    /// <summary>As <see cref="Wording.Format"/> writes it. Null if the kind is not to be merged with others.</summary>
+    /// <summary>The message's words, from <see cref="Wording.Format"/>. Null if the kind must not be merged with
+    /// others.</summary>
     public string? Words { get; set; }
 
     /// <summary>From <see cref="Wording.FormatMarks"/>.</summary>
@@ -38,17 +41,17 @@ internal sealed class ErrorKind
 
     public string Tenant { get; set; } = "";
 
-    /// <summary>The name from which its id is computed.</summary>
+    /// <summary>The service name from which <see cref="Id"/> is computed.</summary>
     public string Service { get; set; } = "";
 
-    /// <summary>Its workload, or else <see cref="Service"/>. Null from a node before 0.10.0.</summary>
+    /// <summary>The workload's name, or else <see cref="Service"/>. Null from a node before 0.10.0.</summary>
     public string? DisplayName { get; set; }
 
-    /// <summary>Null if its lines name none, and from a node before 0.9.0.</summary>
+    /// <summary>The service's Compose project or namespace. Null if unknown, and from a node before 0.9.0.</summary>
     public ServiceScope? Scope { get; set; }
 
-    /// <summary>Only if the filter names an id: these entries have it through their family or an earlier release.
-    /// </summary>
+    /// <summary>Whether the entries match the filter's id only through their family or the id of an earlier
+    /// release.</summary>
     public bool IsRelated { get; set; }
 
     public string Title { get; set; } = "";
@@ -62,49 +65,49 @@ internal sealed class ErrorKind
     /// <summary>Entries before the period.</summary>
     public long PreviousCount { get; set; }
 
-    /// <summary>Those of them that are too old for the comparison with the period.</summary>
+    /// <summary>The part of <see cref="PreviousCount"/> that is too old for the comparison with the period.</summary>
     public long OlderCount { get; set; }
 
     /// <summary>Stored entries in equal parts of the period.</summary>
     public long[] Trend { get; set; } = new long[PatternScan.TrendBuckets];
 
-    /// <summary>Nanoseconds since the epoch, as is <see cref="Last"/>.</summary>
+    /// <summary>The time of the first entry, in Unix nanoseconds. <see cref="Last"/> has the same unit.</summary>
     public long First { get; set; } = long.MaxValue;
 
-    /// <summary>Of the first entry; null from a node of 0.7.0.</summary>
+    /// <summary>Where the first entry was written. Null from a node of 0.7.0.</summary>
     public ErrorOrigin? FirstOrigin { get; set; }
 
     public long Last { get; set; }
 
-    /// <summary>The latest time in the text of its entries, if all of them are old lines of files; otherwise 0.
-    /// </summary>
+    /// <summary>The latest time written in the entries' text, if all of them were old when their file was read.
+    /// Otherwise 0.</summary>
     public long WrittenAt { get; set; }
 
-    /// <summary>It happened long before Weir read it.</summary>
+    /// <summary>Whether the error occurred long before Weir read it.</summary>
     internal bool IsOld => WrittenAt > 0 && Last - First < FirstReadMax;
 
     /// <summary>The file of the latest entry, if the service is only a job such as <c>varlogs</c>.</summary>
     public string? File { get; set; }
 
-    /// <summary>The host label of that file, which may be empty.</summary>
+    /// <summary>The host label of <see cref="File"/>. It may be empty.</summary>
     public string? Host { get; set; }
 
-    /// <summary>Only if the filter names the kind: entries by their host label, which may be empty.</summary>
+    /// <summary>Entry counts by host label, which may be empty. Filled only if the filter names this kind.</summary>
     public Dictionary<string, long> Hosts { get; set; } = [];
 
-    /// <summary>Only if the filter names the kind: the latest entry, as one line.</summary>
+    /// <summary>The latest entry, with its lines joined. Set only if the filter names this kind.</summary>
     public LineAnswer? Entry { get; set; }
 
-    /// <summary>The fingerprint of <see cref="BaseId"/>, on the node that counts.</summary>
+    /// <summary>The fingerprint behind <see cref="BaseId"/>. Set only on the node that counts the entries.</summary>
     internal ulong Base { get; init; }
 
-    /// <summary>Of the first entry, on the node that counts.</summary>
+    /// <summary>The stream of the first entry. Set only on the node that counts the entries.</summary>
     internal LabelSet? FirstStream { get; set; }
 
     /// <inheritdoc cref="FirstStream"/>
     internal string? FirstPod { get; set; }
 
-    /// <summary>On the node that asks: the id of a silence that covers it.</summary>
+    /// <summary>The id of a silence that covers this kind. Set only on the node that merges the answers.</summary>
     internal string? Silence { get; set; }
 
     internal ErrorKey Key => new(Tenant, Scope?.Name, DisplayName, Id, IsRelated);
@@ -118,15 +121,16 @@ internal sealed class ErrorKind
         FirstOrigin: null or { Host: not null, Project: not null, Container: not null },
     };
 
-    /// <summary>Call it before the entries are counted.</summary>
-    /// <param name="writtenAt">0 unless they are old.</param>
+    /// <summary>Updates <see cref="WrittenAt"/> for further entries. Call it before counting them.</summary>
+    /// <param name="writtenAt">The time in the entries' text, or 0 if they are not old.</param>
     public void AddWritten(long writtenAt)
     {
         var hasCurrent = WrittenAt == 0 && Count + PreviousCount > 0;
         WrittenAt = hasCurrent || writtenAt <= 0 ? 0 : Math.Max(WrittenAt, writtenAt);
     }
 
-    /// <summary>If its entries name their scope in different ways, no one term selects them all.</summary>
+    /// <summary>Records an entry's scope. If entries name their scope in different ways, its filter is cleared, because
+    /// no single term selects them all.</summary>
     public void AddScope(ServiceScope? scope)
     {
         Scope ??= scope;
@@ -143,14 +147,15 @@ internal sealed class ErrorKind
 /// <summary>Identifies a row of errors. Services of the same name share their ids.</summary>
 internal readonly record struct ErrorKey(string Tenant, string? Scope, string? DisplayName, string Id, bool IsRelated);
 
-/// <summary>The labels of an entry that say which deploys concern it. A missing one is "".</summary>
+/// <summary>The labels of an entry that determine which deploys concern it. A missing label is an empty
+/// string.</summary>
 /// <param name="Pod">Null outside Kubernetes, and from a node before 0.9.0.</param>
 internal sealed record ErrorOrigin(string Host, string Project, string Container, string? Pod = null);
 
 /// <summary>The errors of one node.</summary>
-/// <param name="Unlisted">Entries of the period whose kinds were over a limit.</param>
+/// <param name="Unlisted">The number of entries in the period whose kinds were omitted because of a limit.</param>
 /// <param name="Oldest">The time of the oldest stored line of the tenant, ns.</param>
-/// <param name="IsCopy">The store has everything that the node sends.</param>
+/// <param name="IsCopy">Whether the store has a copy of every line that the node sends.</param>
 /// <param name="HasWholeHistory">False from a node before 0.10.0, which reads only the history that was requested.
 /// </param>
 internal sealed record ErrorPart(
@@ -159,15 +164,18 @@ internal sealed record ErrorPart(
 /// <summary>Counts the errors of one node by kind, for a <see cref="GroupErrors"/> request. Not thread-safe.</summary>
 internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
 {
-    /// <summary>Kinds that a node reports: at most about 5 MB, below the limit of a message.</summary>
+    /// <summary>The maximum number of kinds that a node reports. They need about 5 MB at most, which is below the
+    /// message size limit.</summary>
     public const int KindsMax = 2000;
 
     public const int HostsMax = 100;
 
-    /// <summary>Rows of one kind, for its tenants and scopes, that have an entry of up to 64 KiB.</summary>
+    /// <summary>The maximum number of rows of one kind, across tenants and scopes, that include an entry of up to 64
+    /// KiB.</summary>
     private const int DetailsMax = 10;
 
-    /// <summary>Kinds that are counted, about 15 MB. One service cannot use them up.</summary>
+    /// <summary>The maximum number of kinds that are counted, about 15 MB. A lower limit per service keeps one service
+    /// from using them all.</summary>
     private const int CountedMax = 20_000;
 
     private const int CountedPerServiceMax = 2000;
@@ -188,8 +196,9 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     /// <returns>The length of a bucket of the trend, ns.</returns>
     public static long GetStep(long from, long to) => (Math.Max(from, to) - from) / PatternScan.TrendBuckets + 1;
 
-    /// <returns>From when entries are compared with those of the period, ns.</returns>
-    /// <remarks>With less than a day, an error that occurs every night would be growing each time.</remarks>
+    /// <returns>The start of the earlier time span that the period is compared with, in Unix nanoseconds.</returns>
+    /// <remarks>The span is at least a day. Otherwise an error that occurs every night would count as growing each
+    /// time.</remarks>
     public static long GetComparisonStart(long from, long to) =>
         Math.Max(0, from - Math.Max(TimeSpan.SecondsPerDay * UnixNanoseconds.PerSecond, to - from));
 
@@ -202,7 +211,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         var earlier = query with { ErrorDetail = ErrorDetail.Totals };
         Visit(query with { ErrorDetail = ErrorDetail.Times }, Add);
         Visit(earlier with { From = comparedFrom, To = query.From }, Add);
-        // Whether a kind is new does not depend on the filter's words, for which every block would be decoded.
+        // The oldest history ignores the filter's words. They do not affect whether a kind is new, and testing them
+        // would decode every block.
         Visit(earlier with { From = 0, To = comparedFrom, IgnoresText = !HasDetails }, Add);
         foreach (var kind in HasDetails ? ListDetailed(_kinds.Values) : [])
         {
@@ -269,7 +279,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         if (time == kind.Last && error.Summary is null) Keep(kind, error);
     }
 
-    /// <summary>Over the limit, services take turns, each with its most frequent kinds first.</summary>
+    /// <summary>Builds the node's answer. If there are too many kinds, they are picked round-robin across services, the
+    /// most frequent first.</summary>
     public ErrorPart Complete(long oldest, bool isCopy)
     {
         var listed = _kinds.Values.GroupBy(kind => (kind.Tenant, kind.Service))
@@ -294,7 +305,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     private static List<ErrorKind> ListDetailed(IEnumerable<ErrorKind> kinds) =>
         [.. kinds.OrderBy(row => row.IsRelated).ThenByDescending(row => row.Last).Take(DetailsMax)];
 
-    /// <summary>Whether it is too old for the comparison with the period.</summary>
+    /// <summary>Whether the entry is too old for the comparison with the period.</summary>
     private bool IsOlder(ErrorEntry error) =>
         request.SampleSeconds == 0 && Math.Max(0, error.Timestamp) < GetComparisonStart(query.From, query.To);
 
@@ -305,7 +316,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         latest.Level = error.Level;
     }
 
-    /// <summary>An id in the filter can name a kind, a family or both. The asker chooses between them.</summary>
+    /// <summary>Returns the row for an error, or null at a limit. An id in the filter can name a kind, a family or
+    /// both, so both get rows, and the merging node chooses.</summary>
     private ErrorKind? FindOrCreate(ErrorEntry error)
     {
         var tenant = error.Origin.Tenant;
@@ -315,8 +327,9 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         if (_kinds.TryGetValue(key, out var known)) return known;
         if (HasDetails) return TryCreate(error, key, wording: null);
 
-        // User names must not use up the service's kinds. The asker merges the ones that came before.
-        // Kinds that have gathered over weeks do not prove that their words are data.
+        // Variable words such as user names are masked, so that they do not use up the service's kinds. The merging
+        // node combines rows created before that. Old entries do not add evidence, because variants that gather over
+        // weeks need not be data.
         var scope = DataWords.GetScope(tenant, error.Service);
         var wording = IsOlder(error)
             ? _data.Find(scope, error.Identity.Wording) : _data.Add(scope, error.Identity.Wording);

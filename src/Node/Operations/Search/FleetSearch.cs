@@ -11,11 +11,11 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Asks nodes for their lines, and merges what they answer. A node alone is a fleet of one.</summary>
-/// <param name="nodes">Those of the roster that are meant, also when they are gone.</param>
+/// <summary>Sends a search to the nodes and merges their answers. A standalone node is a fleet of one.</summary>
+/// <param name="nodes">The roster's nodes that the search selects, including absent ones.</param>
 internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnlyList<Member> nodes, TimeProvider time)
 {
-    /// <summary>Nodes that an answer names as missing.</summary>
+    /// <summary>The maximum number of nodes that an answer names as missing.</summary>
     private const int MissingMax = 100;
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(50);
@@ -27,7 +27,8 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
     /// <summary>The nodes that have answered a search for lines, by id.</summary>
     public Dictionary<string, (Member Node, bool HasStore, bool HasEntries)> Answered { get; } = [];
 
-    /// <summary>A node is ready a moment before it is in its own roster, and a search would then ask nobody.</summary>
+    /// <summary>Waits until this node is in its own roster. It reports ready a moment earlier, and a search would then
+    /// ask no node.</summary>
     public static async Task WaitForStartAsync(Participation cluster, TimeProvider time, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
@@ -66,7 +67,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         return (lines, reach);
     }
 
-    /// <summary>For one thread at a time.</summary>
+    /// <summary>Converts the lines of a node's answer, and attributes each to its node. Not thread-safe.</summary>
     /// <returns>Null when a line is malformed.</returns>
     public List<FoundLine>? TryReadLines(Member node, SearchPart part, bool isForward, LabelSets labelSets)
     {
@@ -77,8 +78,8 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         return found.Contains(null) ? null : found.ConvertAll(line => _attribution.Attribute(line!, node));
     }
 
-    /// <summary>For one thread at a time.</summary>
-    /// <returns>The id of the node to which such a line would belong in the store of another node.</returns>
+    /// <summary>Attributes a line as if <paramref name="holder"/> stored it. Not thread-safe.</summary>
+    /// <returns>The id of the node to which the line would belong.</returns>
     public string FindOrigin(FoundLine line, Member holder) =>
         _attribution.FindOrigin(StreamOrigin.GetHost(line.Stream), holder).Id;
 
@@ -123,10 +124,11 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         void Add(string node, long lines) => ofNodes[node] = ofNodes.GetValueOrDefault(node) + lines;
     }
 
-    /// <summary>Does not throw, whatever numbers a node has sent.</summary>
+    /// <summary>Sums without overflow checks, so that no numbers from a node can cause an exception.</summary>
     private static long Sum(IEnumerable<long> numbers) => numbers.Aggregate(0L, (sum, one) => unchecked(sum + one));
 
-    /// <param name="take">Called for one node at a time; false when the part is malformed.</param>
+    /// <param name="take">Merges one node's answer, and returns false if it is malformed. Called for one node at a
+    /// time.</param>
     public async Task<SearchReach> AskAllAsync(
         SearchLines order, Func<Member, SearchPart, bool> take, CancellationToken cancel)
     {
@@ -184,7 +186,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         };
     }
 
-    /// <returns>Its part; and what to say when there is none, or it is malformed.</returns>
+    /// <returns>The node's answer or null, and the error message to show if the answer is null or malformed.</returns>
     public async Task<(SearchPart? Part, string Error)> AskAsync(
         Member node, SearchLines wanted, CancellationToken late)
     {

@@ -8,25 +8,27 @@ using Weir.Routing.Expressions.Fingerprints;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>An entry that was joined from stored lines.</summary>
-/// <param name="before">The timestamp of the source's previous line, as far as it was fetched.</param>
+/// <param name="before">The timestamp of the source's previous line, or <c>long.MinValue</c> if none was
+/// fetched.</param>
 internal sealed class JoinedEntry(FleetSource source, FoundLine first, long before)
 {
-    /// <summary>Its first line as it is stored, whatever the stages of a query have made of it.</summary>
+    /// <summary>The entry's first line as it is stored, before any stage of the query has changed it.</summary>
     public FoundLine First => first;
 
     public (string Node, string Tenant, ulong Id) Key { get; } = (
         source.Node, source.Tenant,
         EntrySource.GetEntryId(source.Key, first.Timestamp, Encoding.UTF8.GetBytes(first.Text)));
 
-    /// <summary>Top down.</summary>
+    /// <summary>The entry's lines, oldest first.</summary>
     public List<(FoundLine Line, bool IsMatch)> Lines { get; } = [];
 
     public LineLevel Level { get; set; }
 
-    /// <summary>The timestamp of the source's next line, as far as it was fetched.</summary>
+    /// <summary>The timestamp of the source's next line, or <c>long.MaxValue</c> if none was fetched.</summary>
     public long After { get; set; } = long.MaxValue;
 
-    /// <summary>Whether it may have further lines beyond a time at which the fetched lines end.</summary>
+    /// <summary>Whether the entry may have more lines beyond <paramref name="edge"/>, the time at which the fetched
+    /// lines end.</summary>
     public bool MayCross(long edge, bool isForward) => isForward
         ? After >= edge && edge - Lines[^1].Line.Timestamp <= EntryReader.PauseMax
         : first.Timestamp <= edge || (before <= edge && first.Timestamp - edge <= EntryReader.PauseMax
@@ -49,7 +51,7 @@ internal sealed class JoinedEntry(FleetSource source, FoundLine first, long befo
 /// <summary>Joins matches and the lines around them into entries.</summary>
 internal static class FoundEntries
 {
-    /// <param name="matches">The nearest first, as are the neighbours.</param>
+    /// <param name="matches">The matches in the order of the search. The neighbours have the same order.</param>
     /// <returns>The entry of each match.</returns>
     public static JoinedEntry[] Join(List<FoundLine> matches, IEnumerable<FoundLine> neighbours, bool isForward)
     {
@@ -80,8 +82,8 @@ internal static class FoundEntries
         return entries;
     }
 
-    /// <summary>The text is judged again, so that one rule holds for the lines of all nodes. Only the node has
-    /// seen all of a truncated line.</summary>
+    /// <summary>Returns the level that labels or metadata state. The text is parsed again later, so that one rule
+    /// applies to all nodes. A truncated line keeps its node's level, because only that node saw all of it.</summary>
     private static LineLevel? GetStatedLevel(FoundLine line) =>
         line.CutBytes > 0 ? line.Level : DetectedLevel.FindStated(line.Stream, line.Fields);
 

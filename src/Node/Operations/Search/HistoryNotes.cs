@@ -3,14 +3,15 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Says which part of a search the stores do not cover. For one thread at a time.</summary>
+/// <summary>Builds the notes that say which part of a search's period the stores do not cover. Not
+/// thread-safe.</summary>
 /// <param name="hasStart">The search has asked for a start time.</param>
 internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
 {
     private const int NotesMax = 5;
 
     private readonly List<string> _evicted = [];
-    private readonly SortedDictionary<uint, int> _expired = []; // nodes, by the age limit of their copy
+    private readonly SortedDictionary<uint, int> _expired = []; // the number of nodes for each age limit of the copy
     private readonly List<(string Node, StoreGap Gap)> _gaps = [];
     private int _nodes;
     private int _younger;
@@ -66,7 +67,8 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
             + $"does not cover the time before {from}.{Refer("older lines")}";
     }
 
-    /// <summary>A store that is the endpoint has been searched already.</summary>
+    /// <summary>Suggests searching the endpoint, unless the endpoint is an embedded store and was therefore searched
+    /// already.</summary>
     private string Refer(string missing) => _hasEndpointStore ? "" : $" Search your endpoint for {missing}.";
 
     private string Locate(int nodes) => _nodes > 1 ? $" on {Amount.Of(nodes, "node")}" : "";

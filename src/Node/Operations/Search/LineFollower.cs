@@ -10,15 +10,18 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary><c>weir logs --follow</c>: the last lines, then a tail, each line once.</summary>
-/// <param name="node">Null: all.</param>
-/// <param name="tenant">Null: all.</param>
+/// <summary><c>weir logs --follow</c> prints the latest stored lines and then follows a live tail, without
+/// duplicates.</summary>
+/// <param name="node">Only lines of this node are printed. Null for all nodes.</param>
+/// <param name="tenant">Only lines of this tenant are printed. Null for all tenants.</param>
 internal sealed class LineFollower(AdminClient client, LinePrinter printer, string? node, string? tenant)
 {
-    /// <summary>A line that was read just before the tail began is in the spool after the usual batch_wait.</summary>
+    /// <summary>The delay before a search is repeated. A line that was read just before the tail began reaches the
+    /// spool after the usual batch_wait.</summary>
     private static readonly TimeSpan StoredAfter = TimeSpan.FromMilliseconds(1200);
 
-    /// <summary>Covers the lines that were on their way when a connection broke.</summary>
+    /// <summary>Extra time that is searched before a gap, to cover the lines that were in transit when the connection
+    /// broke.</summary>
     private static readonly TimeSpan GapMargin = TimeSpan.FromSeconds(10);
 
     private readonly SeenLines _seen = new();
@@ -26,7 +29,7 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
     /// <summary>Print new lines only, as <c>-n 0</c> asks.</summary>
     public bool SkipsStored { get; init; }
 
-    /// <param name="search">The path that answers with the last lines.</param>
+    /// <param name="search">The API path, with its query, that returns the latest stored lines.</param>
     /// <returns>The exit code.</returns>
     public async Task<int> FollowAsync(string search, string filter, CancellationToken cancel)
     {
@@ -84,7 +87,8 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
         foreach (var line in Enumerable.Reverse(newestFirst.GroupEntries()).SelectMany(entry => entry)) Print(line);
     }
 
-    /// <summary>By its beginning: a tail cuts a long line sooner than a search does.</summary>
+    /// <summary>Prints a line unless it was printed before. Only its beginning is compared, because a tail truncates
+    /// long lines earlier than a search.</summary>
     private void Print(LineAnswer line)
     {
         const int compared = 1024;

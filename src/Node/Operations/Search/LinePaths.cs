@@ -5,10 +5,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>One way that the lines of a source take to a destination. All components are given by their ids.</summary>
+/// <summary>One path through the components from a source to a destination. Components are identified by their
+/// ids.</summary>
 /// <param name="Process">The last <c>loki.process</c> on the way; "" if there is none.</param>
 /// <param name="Sender">The component that forwards to the destination.</param>
-/// <param name="Services">Those that the source has sent lines of since the node started.</param>
+/// <param name="Services">The services whose lines the source has sent since the node started.</param>
 internal sealed record LinePath(
     string Source, string Process, string Sender, string Destination, IReadOnlyList<string> Services)
 {
@@ -21,7 +22,7 @@ internal static class LinePaths
 {
     public const int PathsMax = 1000;
 
-    /// <param name="services">Of each source.</param>
+    /// <param name="services">The services that each source has sent lines of, by source id.</param>
     public static List<LinePath> Find(IReadOnlyList<ComponentState> components, ILookup<string, string> services)
     {
         var names = components.DistinctBy(one => one.Id).ToDictionary(one => one.Id, one => one.Name);

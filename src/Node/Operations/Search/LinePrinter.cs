@@ -12,10 +12,11 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Prints found lines, a line each: time, node, service, what is not delivered yet, and the text.</summary>
+/// <summary>Prints each search result on one line: time, node, service, a mark if it is undelivered, and the
+/// text.</summary>
 /// <remarks>A terminal also gets the scope, the replica, the unit, file or container, and the text without ANSI
 /// sequences.</remarks>
-/// <param name="zone">Null: UTC.</param>
+/// <param name="zone">The time zone for timestamps. Null for UTC.</param>
 internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo? zone)
 {
     private const string Indent = "    ";
@@ -37,7 +38,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         if (scoped.Count > 0) await _names.AddListedAsync(client, cancel);
     }
 
-    /// <param name="isNearby">It is printed only because of <c>--context</c>.</param>
+    /// <param name="isNearby">Whether the line is printed only because of <c>--context</c>.</param>
     public void Print(LineAnswer line, bool isNearby = false)
     {
         if (isJson)
@@ -78,7 +79,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
             + $"{(isNearby ? '-' : ':')} {text}");
     }
 
-    /// <summary>Between two groups of lines, as grep has it.</summary>
+    /// <summary>Prints the separator between two groups of lines, as grep does.</summary>
     public void PrintGap()
     {
         if (!isJson) client.Output.WriteLine("--");
@@ -92,7 +93,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
             Say("only this host was searched: for the fleet, use a token from `weir cluster token --operator`");
     }
 
-    /// <summary>Says why other lines may match too.</summary>
+    /// <summary>Prints why more lines may match than were returned, such as the limit or a missing history.</summary>
     public void PrintLimits(LinesAnswer answer, bool isForward)
     {
         var reach = answer.Searched;

@@ -10,7 +10,7 @@ namespace Weir.Node.Operations.Search;
 /// fragment that finds the queue full is skipped, and the result is scaled up.</summary>
 internal sealed class LiveSample(NodeDelivery delivery, LineQuery query, TimeProvider time)
 {
-    /// <summary>Compressed bytes that wait to be read.</summary>
+    /// <summary>The limit on the compressed bytes in the queue.</summary>
     private const int QueuedBytesMax = 8 << 20;
 
     /// <summary>Guards the listeners of <see cref="NodeDelivery.Stored"/>: samples may overlap.</summary>
@@ -23,7 +23,7 @@ internal sealed class LiveSample(NodeDelivery delivery, LineQuery query, TimePro
     private long _skipped;
     private long _read;
 
-    /// <summary>Lines that were sent for each line that was read.</summary>
+    /// <summary>The factor that compensates for skipped fragments: lines sent divided by lines read.</summary>
     public double Scale => _read == 0 ? 1 : 1 + (double)Interlocked.Read(ref _skipped) / _read;
 
     public Task ReadAsync(TimeSpan duration, LineVisitor visit, CancellationToken cancel)

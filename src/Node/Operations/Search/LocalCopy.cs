@@ -15,19 +15,19 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>What <c>--store.copy</c> says, and what the copy asks of the host.</summary>
+/// <summary>The settings of the local copy (<c>--store.copy</c>).</summary>
 /// <param name="Retention">Older lines are removed.</param>
-/// <param name="DiskFree">Bytes that the disk of the store has free.</param>
+/// <param name="DiskFree">Returns the free bytes on the store's disk.</param>
 internal sealed record CopySettings(CopyRetention Retention, Func<long> DiskFree);
 
-/// <summary>Puts what a node sends into its store as well. Delivery never waits for it: what it cannot take is left out
-/// of the copy, and counted.</summary>
+/// <summary>Copies the lines that a node sends into its embedded store. Delivery never waits for the copy: lines that
+/// cannot be stored are skipped and counted.</summary>
 internal sealed class LocalCopy : IAsyncDisposable
 {
-    /// <summary>Compressed bytes that wait for the store.</summary>
+    /// <summary>The limit on the compressed bytes that are queued for the store.</summary>
     public const int WaitingBytesMax = 16 << 20;
 
-    /// <summary>The rest of a disk is left to the spool.</summary>
+    /// <summary>Copying stops below this many free bytes, which leaves the rest of the disk to the spool.</summary>
     public const long DiskFreeMin = 256L << 20;
 
     // Small fragments have extra room, so that a storm does not displace the lines of quiet services.
@@ -37,7 +37,7 @@ internal sealed class LocalCopy : IAsyncDisposable
     private static readonly TimeSpan ExpireEvery = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan SkipShownFor = TimeSpan.FromHours(1);
 
-    // Null: it is time to remove old lines.
+    // A null item requests the removal of expired lines.
     private readonly Channel<Piece?> _waiting = Channel.CreateUnbounded<Piece?>(new() { SingleReader = true });
     private readonly LabelSets _labelSets = new();
     private readonly SeenLines _seen = new();
@@ -48,7 +48,7 @@ internal sealed class LocalCopy : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly Supervisor _supervisor;
-    private readonly CancellationTokenSource _stop = new(); // ends restarts, not a run
+    private readonly CancellationTokenSource _stop = new(); // stops restarts, but does not cancel the loop
     private readonly Task _copying;
     private readonly Lock _skipping = new();
     private long _skipped;
@@ -76,7 +76,8 @@ internal sealed class LocalCopy : IAsyncDisposable
     /// <summary>Reports that a lower retention is about to apply.</summary>
     public Fault? FindWarning() => _settings.Retention.FindWarning(_time.GetUtcNow());
 
-    /// <param name="own">Lines that the node pushes to itself are in the store anyway.</param>
+    /// <param name="own">Recognises the node's own store as an endpoint. Lines pushed there are not copied
+    /// again.</param>
     public void Follow(NodeDelivery delivery, OwnEndpoint own)
     {
         _delivery = delivery;
@@ -92,7 +93,7 @@ internal sealed class LocalCopy : IAsyncDisposable
             return CountSkipped() > 0 ? NodeFaults.CopyIncomplete.Create().With("count", _skipped) : null;
     }
 
-    /// <summary>Stores what waits. Call it after the delivery has ended.</summary>
+    /// <summary>Stores the queued lines and stops. Call it after delivery has ended.</summary>
     public async ValueTask DisposeAsync()
     {
         await _timer.DisposeAsync();

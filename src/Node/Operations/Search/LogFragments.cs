@@ -8,17 +8,17 @@ using Weir.Routing.Pipeline.Bridges;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Reads fragments of logs as pushes to Loki, whichever wire they are for.</summary>
+/// <summary>Converts log fragments into Loki push requests, whether they were encoded for Loki or for OTLP.</summary>
 internal static class LogFragments
 {
     public static bool HasLines(string destination) =>
         FragmentKinds.Of(destination) is FragmentKind.LokiPush or FragmentKind.OtlpLogs;
 
-    /// <summary>The tenant that the endpoints are told, as far as this node knows it.</summary>
+    /// <summary>Returns the tenant that is sent to the destination's endpoints, as far as this node knows it.</summary>
     public static string TenantOf(NodeDelivery delivery, string destination, string tenant) =>
         delivery.Destinations.FirstOrDefault(one => one.Id == destination).Settings?.TenantOf(tenant) ?? tenant;
 
-    /// <param name="newest">For records without a time.</param>
+    /// <param name="newest">The timestamp for OTLP records that have none, in Unix nanoseconds.</param>
     /// <returns>A Snappy block of a <c>PushRequest</c>. Records of OpenTelemetry become lines as in a tail.</returns>
     /// <exception cref="PushException">The body is malformed.</exception>
     public static ReadOnlyMemory<byte> ToPush(

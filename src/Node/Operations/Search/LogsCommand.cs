@@ -158,7 +158,8 @@ internal sealed class LogsCommand
         return missing.Count > 0 ? ExitCodes.Undecided : answer.Lines.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
     }
 
-    /// <summary>Scripts get this note too, because <c>-n1</c> is hardly ever meant as an exclusion.</summary>
+    /// <summary>Warns about a term such as <c>-n1</c>, which is almost always a mistyped option and not an exclusion.
+    /// Scripts get this warning too.</summary>
     private static string? ExplainExclusion(string term) =>
         term is ['-', ('n' or 'C' or 'A' or 'B' or 'm') and var letter, _, ..] && term[2..].All(char.IsAsciiDigit)
             ? $"{term} is not an option: it excludes lines with the word {term[1..]}. "
@@ -182,7 +183,8 @@ internal sealed class LogsCommand
 
     private static bool LacksZone(string? time) => Parse(time, null)?.Kind == SearchTimeKind.WallClock;
 
-    /// <summary>A relative time is left to the node's clock. Others are sent as nanoseconds.</summary>
+    /// <summary>Converts an absolute time to Unix nanoseconds. A relative time is passed unchanged, so that the node's
+    /// clock resolves it.</summary>
     private static string? Resolve(string? time, TimeZoneInfo? zone) =>
         Parse(time, zone) is { Kind: not SearchTimeKind.Relative } known
             ? known.Nanoseconds.ToString("D19", CultureInfo.InvariantCulture) : time;

@@ -19,7 +19,8 @@ internal readonly record struct FleetSource(string Node, string Tenant, ulong Ke
 /// partly in a writer's store, so both are asked.</summary>
 internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, LabelSets labelSets)
 {
-    /// <summary>Requests to a node that cannot find neighbours itself. It takes 200 requests at once.</summary>
+    /// <summary>The maximum number of requests to an older node that cannot find neighbours itself. Its rate limit
+    /// allows a burst of 200.</summary>
     private const int RangeRequestsMax = 64;
 
     private readonly Lock _gate = new();
@@ -28,7 +29,7 @@ internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, Lab
     /// <summary>Nodes that did not answer in full, and why.</summary>
     public SortedSet<string> Missing { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>An older node has had its share of requests, so the search must end.</summary>
+    /// <summary>Whether the limit of requests to an older node has been reached, so that the search must end.</summary>
     public bool IsExhausted { get; private set; }
 
     /// <param name="matches">The nearest first.</param>
@@ -67,8 +68,8 @@ internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, Lab
         }
     }
 
-    /// <summary>A node of 0.4.0 or older is asked for the lines before and after a match. One such range mostly
-    /// covers further matches of the source.</summary>
+    /// <summary>Fetches neighbours from a node of 0.4.0 or older, by searching the time before and after each match.
+    /// One such range usually covers further matches of the same source.</summary>
     private async Task AskForRangesAsync(
         Member node, List<IGrouping<FleetSource, FoundLine>> sources, NearestLines lines, CancellationToken late)
     {

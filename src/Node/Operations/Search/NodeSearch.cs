@@ -12,12 +12,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Searches one node: its spool, then its store. In this order no line slips between the two.</summary>
-/// <param name="store">Null: it keeps no delivered lines.</param>
-/// <param name="isCopy">The store has the lines that wait, too.</param>
+/// <summary>Searches one node's spool and then its store. In this order, a line that moves from one to the other is not
+/// missed.</summary>
+/// <param name="store">Null if the node keeps no delivered lines.</param>
+/// <param name="isCopy">Whether the store is a local copy, which also has the lines of the backlog.</param>
 internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore? store, bool isCopy, TimeProvider time)
 {
-    /// <summary>Hosts in the counts of one node.</summary>
+    /// <summary>The maximum number of hosts in one node's counts.</summary>
     private const int HostsMax = 5000;
 
     public Func<IReadOnlyList<ComponentState>> ListComponents { get; init; } = () => [];
@@ -31,13 +32,14 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     /// <summary>How long the local copy keeps lines; null without one.</summary>
     public Func<TimeSpan?> GetCopyAge { get; init; } = () => null;
 
-    /// <summary>It keeps delivered lines. A store that nothing is pushed to does not count.</summary>
+    /// <summary>Whether the node keeps delivered lines. An empty store that is not a local copy does not
+    /// count.</summary>
     public bool HasStore => isCopy || store?.IsEmpty == false;
 
-    /// <summary>What a search has when its time was over before its turn came.</summary>
+    /// <summary>The result of a search that timed out before it could start.</summary>
     public SearchPart Unstarted => new(true, store is not null, "is busy with other searches: try again");
 
-    /// <param name="late">Ends the search; it answers with what it has.</param>
+    /// <param name="late">Cancels the search, which then returns its partial result.</param>
     public async Task<SearchPart> FindAsync(LineQuery query, SearchLines order, CancellationToken late)
     {
         var (lines, labelSets) = (new NearestLines(order.Limit, order.IsForward), new LabelSets());
@@ -157,7 +159,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         }
     }
 
-    /// <summary>Adds to a result which lines this node can have at all.</summary>
+    /// <summary>Adds to a result what the store covers: its gaps, its age limit, and which lines reach it.</summary>
     public SearchPart AddCoverage(SearchPart part, LineQuery query)
     {
         var components = ListComponents();
@@ -175,7 +177,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         };
     }
 
-    /// <summary>Oldest first, so that entries can be joined across fragments.</summary>
+    /// <summary>Visits the errors in the spool, oldest first, so that entries can be joined across fragments.</summary>
     private async Task ReadWaitingErrorsAsync(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel)
     {
         var labelSets = new LabelSets();
@@ -186,7 +188,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         scan.Complete();
     }
 
-    /// <returns>Why not all was read; "" when it was.</returns>
+    /// <returns>Why some lines could not be read. Empty if all were read.</returns>
     private async Task<string> ReadAsync(
         LineQuery query, Func<CancellationToken, Task> readSpool, Action readStore, CancellationToken late)
     {
@@ -194,7 +196,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late, half.Token);
         var ofSpool = await TryAsync(() => readSpool(store is null ? late : either.Token));
         if (store is null) return ofSpool;
-        // On a thread of its own: those of the pool are for delivery.
+        // Use a dedicated thread, so that the thread pool stays free for delivery.
         var ofStore = await TryAsync(
             () => Task.Factory.StartNew(readStore, late, TaskCreationOptions.LongRunning, TaskScheduler.Default),
             query.Progress);

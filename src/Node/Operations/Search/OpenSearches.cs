@@ -8,17 +8,17 @@ using Weir.Routing.Foundation.Metrics;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>The searches that this node works on.</summary>
-/// <remarks>A node answers one request at a time, so a search runs beside them. Its asker repeats the request until
-/// the result is there; when the asker stops, the search ends.</remarks>
+/// <remarks>A node handles one request at a time, so searches run in the background. The caller polls until the result
+/// is ready, and a search is cancelled when the polling stops.</remarks>
 internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, TimeProvider time) : IAsyncDisposable
 {
-    /// <summary>How long a request waits for the result, and holds up the requests behind it.</summary>
+    /// <summary>How long a poll waits for the result. Later requests to the node are blocked meanwhile.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<ulong, Open> _open = [];
 
-    // Apart, so that lines do not wait for a count, which reads everything.
+    // Separate limits, so that a search for lines does not wait behind a count, which reads everything.
     private readonly SemaphoreSlim _finding = new(SearchLimits.RunningMax);
     private readonly SemaphoreSlim _counting = new(SearchLimits.RunningMax);
 
@@ -53,7 +53,8 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         return new NodeAnswer("", JsonText.ToBytes(part));
     }
 
-    /// <summary>Ends them all: they read the spool and the store, which close next.</summary>
+    /// <summary>Cancels all searches and waits for them, because the spool and the store that they read are closed
+    /// next.</summary>
     public async ValueTask DisposeAsync()
     {
         Open[] all;
@@ -139,6 +140,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         "weir_searches_total", "Searches of this node's lines: done, partial, abandoned or refused.", "outcome")
         .With(outcome).Increment();
 
-    /// <param name="Unasked">Cancelled in the end, which frees its timer.</param>
+    /// <param name="Unasked">Fires when the caller stops polling. It is always cancelled eventually, which frees its
+    /// timer.</param>
     private sealed record Open(Task<SearchPart> Result, CancellationTokenSource Unasked);
 }

@@ -4,13 +4,15 @@ namespace Weir.Node.Operations.Search;
 
 /// <summary>Recognises the configured endpoints through which a node delivers to its own store.</summary>
 /// <param name="address">Where the node listens.</param>
-/// <param name="roles">A node that is no writer sends to its fleet, and uses none of its endpoints.</param>
+/// <param name="roles">The node's roles. A node without the writer role sends to its fleet, and uses none of its
+/// endpoints.</param>
 internal sealed class OwnEndpoint(Func<Uri> address, IReadOnlyList<string> roles)
 {
-    /// <param name="host">With its port.</param>
+    /// <param name="host">The endpoint's host and port.</param>
     public bool Is(string host) => ParseIfOwnPort(host) is { } url && (url.IsLoopback || url.Host == address().Host);
 
-    /// <summary>Also true for a name that the node cannot recognise as its own.</summary>
+    /// <summary>Whether the endpoint has this node's port. It may then be this node under a name that the node does not
+    /// recognise.</summary>
     public bool MayBe(string host) => ParseIfOwnPort(host) is not null;
 
     private Uri? ParseIfOwnPort(string host)

@@ -9,7 +9,7 @@ namespace Weir.Node.Operations.Search;
 /// <summary>The patterns of one node.</summary>
 /// <param name="Effect">Null unless a stage was measured. The patterns are then those that it matches.</param>
 /// <param name="Oldest">The time of the oldest stored line, ns.</param>
-/// <param name="IsCopy">The store has everything that the node sends.</param>
+/// <param name="IsCopy">Whether the store has a copy of every line that the node sends.</param>
 /// <param name="Scale">Above 1 if a live sample skipped lines.</param>
 /// <param name="Paths">Null unless a stage was measured, and from nodes before 0.5.0.</param>
 /// <param name="WaitingLines">The lines that were read from the backlog.</param>
@@ -22,7 +22,8 @@ internal sealed class PatternScan : IDisposable
 {
     public const int TrendBuckets = 24;
 
-    /// <summary>Patterns that a node reports: at most about 3 MB, well below the limit of a message.</summary>
+    /// <summary>The maximum number of patterns that a node reports. They need about 3 MB at most, well below the
+    /// message size limit.</summary>
     public const int PatternsMax = 1000;
 
     public const int SampleSecondsMax = 15;

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Stages;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>A stage that drops or samples the lines of a pattern.</summary>
-/// <param name="Id">Of the pattern. It becomes the reason in the ledger and in metrics.</param>
+/// <param name="Id">The pattern's id. It becomes part of the drop reason in the ledger and in metrics.</param>
 /// <param name="Expression">RE2, without control characters.</param>
 /// <param name="Keep">The share of matching lines to keep; 0 drops them all.</param>
 internal sealed record ReductionStage(string Id, string Expression, double Keep)

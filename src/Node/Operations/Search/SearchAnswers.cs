@@ -9,12 +9,13 @@ namespace Weir.Node.Operations.Search;
 
 /// <summary>A line as the API shows it.</summary>
 /// <param name="Timestamp">Nanoseconds since the Unix epoch, as text: JSON readers round such numbers.</param>
-/// <param name="Node">Its id.</param>
-/// <param name="State">delivered, waiting or refused; read for one that comes from a tail.</param>
+/// <param name="Node">The id of the node that the line belongs to.</param>
+/// <param name="State"><c>delivered</c>, <c>waiting</c> or <c>refused</c>. A line from a live tail has
+/// <c>read</c>.</param>
 /// <param name="Fields">Structured metadata, and what stages have extracted.</param>
 /// <param name="Source">Its container, file or systemd unit; "" when no label names one.</param>
-/// <param name="IsContext">It is shown because it stands near a line that matches.</param>
-/// <param name="Entry">If entries were requested: the same for all lines of an entry.</param>
+/// <param name="IsContext">Whether the line is returned only as context for a matching line.</param>
+/// <param name="Entry">The id that all lines of an entry share. Null unless entries were requested.</param>
 /// <param name="Exception">The line that names the entry's exception. A search has it on the entry's first line, and a
 /// tail on the last line of each part.</param>
 internal sealed record LineAnswer(
@@ -27,23 +28,24 @@ internal sealed record LineAnswer(
 {
     private static readonly string[] States = ["delivered", "waiting", "refused"];
 
-    /// <summary>The service as Weir shows it. <see cref="Identify"/> sets this and the next four.</summary>
+    /// <summary>The service's name for display. <see cref="Identify"/> sets it, along with the scope, pod, file and
+    /// host.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DisplayName { get; init; }
 
-    /// <summary>Its Compose project or namespace.</summary>
+    /// <summary>The service's Compose project or namespace.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Scope { get; init; }
 
-    /// <summary>From its labels or its metadata.</summary>
+    /// <summary>The pod's name, from the line's labels or structured metadata.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Pod { get; init; }
 
-    /// <summary>Only if the service is no more than a job, such as <c>varlogs</c>.</summary>
+    /// <summary>The line's file. Set only if the service's name is just a job, such as <c>varlogs</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? File { get; init; }
 
-    /// <summary>The host label of that file.</summary>
+    /// <summary>The host label of <see cref="File"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
 
@@ -65,12 +67,12 @@ internal sealed record LineAnswer(
     public bool SharesEntryWith(LineAnswer? other) =>
         Entry is not null && Entry == other?.Entry && Node == other.Node && Tenant == other.Tenant;
 
-    /// <returns>-1 when it is no time.</returns>
+    /// <returns>The timestamp in Unix nanoseconds, or -1 if it is invalid.</returns>
     public long ReadTime() =>
         long.TryParse(Timestamp, NumberStyles.None, CultureInfo.InvariantCulture, out var time) ? time : -1;
 
-    /// <summary>Reads what another node has sent.</summary>
-    /// <returns>Null when it is malformed.</returns>
+    /// <summary>Converts a line that another node has sent.</summary>
+    /// <returns>Null if the line is malformed.</returns>
     public FoundLine? TryRead(LineOrigin origin, int index, LabelSets labelSets)
     {
         var state = Array.IndexOf(States, State);
@@ -96,7 +98,7 @@ internal sealed record LineAnswer(
 /// <param name="Errors">Lines at the level error or above.</param>
 internal sealed record LabelCount(string Name, string Value, long Lines, long Errors)
 {
-    /// <summary>Of each label the values with most lines.</summary>
+    /// <summary>Lists the most frequent labels, each with its most frequent values.</summary>
     public static List<LabelCount> ListOf(LineCounts counts) =>
     [
         .. counts.Labels.GroupBy(label => label.Key.Name, StringComparer.Ordinal)
@@ -108,7 +110,7 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
     ];
 }
 
-/// <param name="Scope">"" for none.</param>
+/// <param name="Scope">The service's Compose project or namespace. Empty if it has none.</param>
 internal sealed record ServiceCount(string Service, string Scope, long Lines)
 {
     /// <returns>The services with most lines, each once.</returns>
@@ -128,9 +130,9 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
         .Where(label => label.Name == ServiceName.Name).Select(label => new ServiceCount(label.Value, "", label.Lines));
 }
 
-/// <summary>What one node has found.</summary>
-/// <param name="IsDone">False: it is still at work, ask again.</param>
-/// <param name="Problem">Why it has not searched all; "" when it has.</param>
+/// <summary>One node's answer to a search.</summary>
+/// <param name="IsDone">False while the search is still running. The caller must then poll again.</param>
+/// <param name="Problem">Why the node could not search all its lines. Empty if it searched them all.</param>
 /// <param name="Levels">Lines by <see cref="LineLevel"/> and bucket.</param>
 /// <param name="Hosts">Lines by the host that their labels name.</param>
 /// <param name="HasOperators">False from an older node, which knows neither <see cref="LogFilter.HasOperators"/> nor
@@ -139,8 +141,9 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
 /// <param name="HasErrorKinds">False from an older node, which reads <c>error_kind=ID</c> as a field.</param>
 /// <param name="Feed">Null without a store, and from an older node.</param>
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
-/// <param name="ExpiresAfterSeconds">The age limit of its copy, if lines of the period have expired; or 0.</param>
-/// <param name="BeginsLater">All its stored lines are newer than the period.</param>
+/// <param name="ExpiresAfterSeconds">The age limit of the node's local copy if lines of the period have expired,
+/// otherwise 0.</param>
+/// <param name="BeginsLater">Whether all of the node's stored lines are newer than the period.</param>
 /// <param name="Gaps">The parts of the period that were not stored. Null from a node before 0.10.0.</param>
 /// <param name="HasScopes">False from a node before 0.10.0. See <see cref="LogFilter.HasScopedService"/>.</param>
 internal sealed record SearchPart(
@@ -152,16 +155,17 @@ internal sealed record SearchPart(
     uint ExpiresAfterSeconds = 0, bool BeginsLater = false, IReadOnlyList<StoreGap>? Gaps = null,
     bool HasScopes = false, IReadOnlyList<ServiceCount>? Services = null);
 
-/// <summary>How much of the fleet an answer is about.</summary>
-/// <param name="Nodes">Those that answered.</param>
-/// <param name="Stores">Those of them that keep delivered lines.</param>
-/// <param name="IsHostAlone">A host of a fleet was asked without an operator's token.</param>
+/// <summary>How much of the fleet a search covered.</summary>
+/// <param name="Nodes">The number of nodes that answered.</param>
+/// <param name="Stores">How many of the answering nodes keep delivered lines.</param>
+/// <param name="IsHostAlone">Whether only one host of a fleet was searched, because the request had no operator
+/// token.</param>
 /// <param name="Missing">Which nodes were not searched, or not wholly, and why.</param>
 internal sealed record SearchReach(int Nodes, int Stores, bool IsHostAlone, IReadOnlyList<string> Missing)
 {
     public bool IsPartial => Missing.Count > 0;
 
-    /// <summary>How far back the stores reach that do not cover the period. Null from 0.5.0.</summary>
+    /// <summary>Notes on the stores that do not cover the whole period. Null from a node of 0.5.0.</summary>
     public IReadOnlyList<string>? History { get; init; }
 
     /// <summary>The nodes without a store that need none, because they read no logs.</summary>

@@ -4,7 +4,7 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Finds lines on all nodes: in their stores, and in what waits in their spools.</summary>
+/// <summary>Registers the command and the API that search the stores and spools of all nodes.</summary>
 internal sealed class SearchFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [LogsCommand.Create()];

@@ -1,36 +1,38 @@
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Times and sizes of searches.</summary>
+/// <summary>Time and size limits for searches.</summary>
 internal static class SearchLimits
 {
-    /// <summary>How long a node works on one, its wait for a turn included. Then it answers with what it has.</summary>
+    /// <summary>The time limit for a search on one node, including its time in the queue. The node then returns a
+    /// partial result.</summary>
     public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(20);
 
     /// <summary>How long all nodes together may take.</summary>
     public static readonly TimeSpan FleetTimeMax = TimeSpan.FromSeconds(40);
 
-    /// <summary>A search that nobody has asked for so long ends.</summary>
+    /// <summary>A search is cancelled if its caller has not polled it for this long.</summary>
     public static readonly TimeSpan UnaskedMax = TimeSpan.FromSeconds(6);
 
-    /// <summary>Searches that a node has at once, running or waiting.</summary>
+    /// <summary>The maximum number of running and queued searches on a node.</summary>
     public const int OpenMax = 16;
 
-    /// <summary>Nodes that one search is under way to.</summary>
+    /// <summary>The maximum number of nodes that one search asks concurrently.</summary>
     public const int NodesAtOnceMax = 64;
 
     public const int LinesDefault = 100;
 
     public const int LinesMax = 10_000;
 
-    /// <summary>Lines on each side of a line.</summary>
+    /// <summary>The maximum number of context lines on each side of a line.</summary>
     public const int ContextMax = 1000;
 
     public const int BucketsMax = 120;
 
-    /// <summary>Names of labels in counts, and values of each: those with most lines.</summary>
+    /// <summary>The maximum number of label names in a count, and of values for each name. The most frequent ones are
+    /// kept.</summary>
     public const int LabelsMax = 50;
 
-    /// <summary>Of searches for lines, and as many of counts: together half the cores, so that delivery has the
-    /// others.</summary>
+    /// <summary>The concurrency limit for line searches, and separately for counts. Together they use at most half the
+    /// cores, which leaves the rest to delivery.</summary>
     public static int RunningMax => Math.Max(1, Environment.ProcessorCount / 4);
 }

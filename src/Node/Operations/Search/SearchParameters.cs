@@ -10,14 +10,15 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>Reads the parameters of a search.</summary>
-/// <remarks>A mistake is an <see cref="InvalidDataException"/>, whose message is for who asked.</remarks>
+/// <remarks>An invalid parameter causes an <see cref="InvalidDataException"/>, whose message is meant for the
+/// client.</remarks>
 internal sealed class SearchParameters(HttpContext context, DateTimeOffset now)
 {
     public long Now => UnixNanoseconds.Of(now);
 
     public string this[string name] => context.Request.Query[name].ToString();
 
-    /// <summary>Which lines, without how many.</summary>
+    /// <summary>Reads the filter, tenant and period of a search. The caller sets the limit.</summary>
     public SearchLines ReadOrder()
     {
         var order = new SearchLines
@@ -73,7 +74,8 @@ internal sealed class SearchParameters(HttpContext context, DateTimeOffset now)
         return Roster.Read(members, this["tenant"].Length > 0 ? [this["tenant"]] : null);
     }
 
-    /// <summary>The nodes that are meant, including absent ones.</summary>
+    /// <summary>Returns the nodes that the <c>node</c> parameter selects, or all nodes without it. Absent nodes are
+    /// included.</summary>
     public IReadOnlyList<Member> ReadNodes(Roster roster)
     {
         var wanted = this["node"];

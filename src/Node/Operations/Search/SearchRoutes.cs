@@ -10,8 +10,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary><c>/api/v1/logs</c>: the lines that all nodes keep or still have to deliver, how many there are, and what
-/// stands around one.</summary>
+/// <summary><c>/api/v1/logs</c>: searches the stored and undelivered lines of all nodes, counts them, and returns the
+/// context of a line.</summary>
 internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
     public const string Path = FilterHints.SearchPath;
@@ -46,7 +46,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
-            // Who asked went away, and the nodes are told.
+            // The client has disconnected, and the nodes have been told to stop.
         }
     }
 
@@ -85,8 +85,8 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
             * (seconds <= Steps[^1] ? Steps.First(step => step >= seconds) : (seconds + day - 1) / day * day);
     }
 
-    /// <summary>Oldest first: lines before an instant, those of the instant, and lines behind it. With
-    /// <c>entries</c>, the same for entries.</summary>
+    /// <summary>Returns the lines of a source before, at and after a timestamp, oldest first. With <c>entries</c>, it
+    /// returns whole entries.</summary>
     private static async Task<LinesAnswer> FindAroundAsync(
         SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
     {
@@ -116,7 +116,8 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
             same.Searched with { Missing = missing });
     }
 
-    /// <summary>Selects all that a source wrote: of every level, and to both outputs of a container.</summary>
+    /// <summary>Returns the selector for all lines of a stream's source, across all levels and both stdout and
+    /// stderr.</summary>
     private static string SourceOf(string stream)
     {
         var labels = new List<Label>();

@@ -5,10 +5,12 @@ using Weir.Routing.Delivery;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Remembers the last lines by a hash: a line that goes to two destinations was written once.</summary>
+/// <summary>Detects duplicate lines by the hashes of the most recent ones, so that a line that goes to two destinations
+/// counts once.</summary>
 internal sealed class SeenLines
 {
-    /// <summary>At least so many are remembered, and at most twice as many: about 10 MB.</summary>
+    /// <summary>The minimum number of remembered lines. At most twice as many are kept, which needs about 10
+    /// MB.</summary>
     private const int LinesMin = 200_000;
 
     private HashSet<ulong> _newer = [];
@@ -24,8 +26,8 @@ internal sealed class SeenLines
             seen.TryAdd(TableHash.Of(MemoryMarshal.AsBytes(tenant.AsSpan()), stream.Hash), timestamp, line);
     }
 
-    /// <param name="stream">A hash of its labels.</param>
-    /// <returns>False when it was seen.</returns>
+    /// <param name="stream">A hash of the line's stream labels.</param>
+    /// <returns>False if the line was seen before.</returns>
     public bool TryAdd(ulong stream, long timestamp, ReadOnlySpan<byte> line)
     {
         // The odd factor spreads the bits of times that are close.

@@ -5,13 +5,15 @@ namespace Weir.Node.Operations.Search;
 /// <summary>Names services in the output of a command: as SCOPE/NAME if several scopes use the name.</summary>
 internal sealed class ServiceNames
 {
-    /// <summary><c>--follow</c> can run for weeks. Further names are printed without their scope.</summary>
+    /// <summary>Limits the tracked names, because <c>--follow</c> can run for weeks. Further names are printed without
+    /// their scope.</summary>
     private const int NamesMax = 10_000;
 
     private readonly Dictionary<string, string> _firstScopes = [];
     private readonly HashSet<string> _shared = [];
 
-    /// <summary>Adds the node's list of services, because a namesake need not be in the output.</summary>
+    /// <summary>Adds all services that the node knows, because another service with the same name may not appear in the
+    /// output.</summary>
     public async Task AddListedAsync(AdminClient client, CancellationToken cancel)
     {
         foreach (var service in await FilterHints.ListServicesAsync(client, cancel)) Add(service.Name, service.Project);

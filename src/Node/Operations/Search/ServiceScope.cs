@@ -4,7 +4,7 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Tells the lines of services with the same name apart. Nodes exchange it as JSON.</summary>
+/// <summary>Distinguishes services that have the same name. Nodes exchange it as JSON.</summary>
 /// <param name="Name">A Compose project or a namespace.</param>
 /// <param name="Filter">The search term that selects its lines; "" if there is none.</param>
 internal sealed record ServiceScope(string Name, string Filter)

@@ -5,9 +5,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Reads the lines that wait in the spool and its dead letters, for one search. They stay there.</summary>
+/// <summary>Reads the spool's backlog and dead letters for one search, without removing them.</summary>
 /// <param name="wants">Whether lines between these two times are wanted.</param>
-/// <param name="scan">Given a Snappy block of a push; it must not keep it.</param>
+/// <param name="scan">Receives each fragment as a Snappy block of a push request. It must not keep the memory.</param>
 internal sealed class SpoolSearch(
     ISpool spool, NodeDelivery delivery, LabelSets labelSets, string? tenant, Func<long, long, bool> wants,
     Action<ReadOnlyMemory<byte>, LineOrigin> scan)
@@ -20,7 +20,7 @@ internal sealed class SpoolSearch(
     public async Task ReadAsync(bool isForward, CancellationToken cancel)
     {
         var backlogs = (await spool.ListBacklogsAsync(cancel)).Where(one => TenantOf(one.Lane) is not null);
-        // The endpoints of a destination wait for the same fragments.
+        // The lanes of a destination's endpoints share the same fragments, so read each only once.
         foreach (var lanes in backlogs.GroupBy(one => one.Lane with { Endpoint = "" }))
         {
             HashSet<long>? seen = lanes.Count() > 1 ? [] : null;
@@ -36,7 +36,8 @@ internal sealed class SpoolSearch(
         }
     }
 
-    /// <summary>A spool is read forwards only. Ranges that double from its end give the newest lines first.</summary>
+    /// <summary>Reads one lane's backlog. The spool can only be read forwards, so a backward search reads ranges of
+    /// doubling size, starting at the end.</summary>
     private async Task ReadLaneAsync(LaneBacklog backlog, bool isForward, HashSet<long>? seen, CancellationToken cancel)
     {
         var (first, last) = (backlog.FirstId, backlog.LastId);
@@ -75,7 +76,8 @@ internal sealed class SpoolSearch(
             scan(LogFragments.ToPush(lane.Destination, body, facts.TimestampMax, labelSets), origin);
     }
 
-    /// <returns>Null when the lane has no lines that are asked for.</returns>
+    /// <returns>The lane's tenant, or null if the lane has no log lines or belongs to another tenant than
+    /// requested.</returns>
     private string? TenantOf(LaneKey lane) => LogFragments.HasLines(lane.Destination)
         && LogFragments.TenantOf(delivery, lane.Destination, lane.Tenant) is var own && (tenant ?? own) == own
             ? own : null;

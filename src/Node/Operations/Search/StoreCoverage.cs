@@ -12,9 +12,11 @@ using Weir.Routing.Pipeline.Stages;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>Which lines reach a node's store. Nodes exchange it as JSON.</summary>
-/// <param name="IsEndpoint">Lines are delivered to it. On a writer, these include the lines of the hosts.</param>
-/// <param name="IsIdle">It is no copy, and all destinations lead elsewhere.</param>
-/// <param name="IsBypassed">Some or all lines of the node's own sources do not reach it.</param>
+/// <param name="IsEndpoint">Whether the store is an endpoint. On a writer, it then also gets the lines of the
+/// hosts.</param>
+/// <param name="IsIdle">Whether the store gets no lines, because it is not a local copy and all destinations lead
+/// elsewhere.</param>
+/// <param name="IsBypassed">Whether some or all lines of the node's own sources do not reach the store.</param>
 internal sealed record StoreFeed(bool IsEndpoint, bool IsIdle, bool IsBypassed);
 
 /// <summary>Compares what a node sends with what its store gets. Old lines in a store prove nothing, because the
@@ -89,7 +91,7 @@ internal sealed class StoreCoverage(
     private static bool Drops(IStageOptions stage) => stage is DropOptions or SamplingOptions
         || (stage is MatchOptions match && (match.Action == MatchAction.Drop || match.Stages.Any(Drops)));
 
-    /// <summary>A container often pushes to itself by the name of its service, which the node cannot recognise.
-    /// </summary>
+    /// <summary>Whether an endpoint is this node's store. A container often pushes to itself by its service name, which
+    /// the node cannot recognise, so the port suffices if the store has data and is not a copy.</summary>
     private bool LeadsHere(string host) => own.Is(host) || (!isCopy && own.MayBe(host) && store.Tenants.Count > 0);
 }

@@ -18,22 +18,23 @@ internal sealed record StoreGap(long From, long To)
             + $"{SearchProgress.Format(To)}.";
 }
 
-/// <summary>Remembers when a node sent lines without storing them. The time while it was stopped is no gap, because it
-/// reads those lines later. Any thread.</summary>
+/// <summary>Records the periods in which a node sent lines without storing them. Downtime is not a gap, because the
+/// node reads those lines later. Thread-safe.</summary>
 /// <seealso href="docs/formats/store-gaps.md"/>
 internal sealed class StoreGaps
 {
-    /// <summary>Beyond that, old ones are joined, except the first, which can be the start of the copy.</summary>
+    /// <summary>The maximum number of gaps. Beyond it, the oldest are merged, except the first, which can mark the
+    /// start of the copy.</summary>
     public const int GapsMax = 32;
 
     private const string Header = "weir-store-gaps 1";
     private const string WithoutStore = "none", WithStore = "store", WithCopy = "copy";
 
-    /// <summary>Gaps that are closer become one.</summary>
+    /// <summary>Gaps that are closer together than this are merged.</summary>
     private const long DistanceMin = 60 * UnixNanoseconds.PerSecond;
 
-    /// <summary>A store that got no line for this long before the copy was turned on was no longer the endpoint.
-    /// </summary>
+    /// <summary>If the store got no line for this long before the copy was enabled, it had stopped being the endpoint,
+    /// and that time is a gap.</summary>
     private const long IdleMin = 600 * UnixNanoseconds.PerSecond;
 
     private readonly Lock _gate = new();
@@ -51,7 +52,7 @@ internal sealed class StoreGaps
         var now = UnixNanoseconds.Of(startedAt);
         var storePath = store?.Catalog.Path ?? Path.Combine(folder, "store.db");
         _path = storePath + "-gaps";
-        if (isFirstRun && isCopy) _mode = WithCopy; // so the copy has no start that lines could precede
+        if (isFirstRun && isCopy) _mode = WithCopy; // no lines precede this copy, so it has no initial gap
         if (!File.Exists(storePath)) return;
         if (store?.Recovery.IsNew != true) Load();
         if (store is not null) AddPreviousRun(store, isCopy, now);
@@ -66,7 +67,7 @@ internal sealed class StoreGaps
         lock (_gate) return _gaps.FindAll(gap => Math.Max(gap.From, from) < Math.Min(gap.To, to));
     }
 
-    /// <summary>It only changes memory.</summary>
+    /// <summary>Records a gap in memory. <see cref="Save"/> writes it to disk.</summary>
     public void Add(long from, long to)
     {
         lock (_gate)
@@ -94,7 +95,7 @@ internal sealed class StoreGaps
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // Answers have the gaps from memory, and the next call tries again. A full disk has its own problem.
+            // Searches use the gaps in memory, and the next call tries again. A full disk is reported separately.
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class DropRules(SeriesQuery query)
 {
     public static readonly SuggestedCommand Apply = new("weir config apply FOLDER");
 
-    /// <summary>Nodes that an instruction names.</summary>
+    /// <summary>The maximum number of nodes that an instruction names.</summary>
     private const int NodesMax = 5;
 
     private const string Special = @"\.+*?()|[]{}^$";
@@ -33,7 +33,8 @@ internal sealed class DropRules(SeriesQuery query)
     public static bool Matches(GoRegex regex, SeriesRowKey row) =>
         row != SeriesRowKey.Overflow && regex.IsMatch(row.Metric);
 
-    /// <summary>Notes the place of a node's destination, if it sends a matching metric.</summary>
+    /// <summary>Records where a rule for this destination would go, if the node sends a matching metric to
+    /// it.</summary>
     public void AddSender(Member node, string name, SeriesGroupPart sent, IEnumerable<RulePlace> places)
     {
         var asked = query.Drop!;
@@ -42,8 +43,8 @@ internal sealed class DropRules(SeriesQuery query)
         Add(_candidates, node, name, place);
     }
 
-    /// <summary>Notes the places whose guard drops series. It may refuse all series of a metric, which then needs a
-    /// rule although it is not sent.</summary>
+    /// <summary>Records the places where <c>series_guard</c> drops series. The guard may reject all series of a metric,
+    /// which then needs a rule although it is not sent.</summary>
     public void AddDropping(Member node, string name, IEnumerable<RulePlace> places)
     {
         foreach (var place in places.Where(one => one.IsDropping))
@@ -154,7 +155,8 @@ internal sealed class DropRules(SeriesQuery query)
         return quoted.Append('"').ToString();
     }
 
-    /// <param name="File">Of the fleet's configuration; "" unless the node is a managed host that runs one.</param>
+    /// <param name="File">The node's file in the fleet's configuration. Empty unless the node is a managed
+    /// host.</param>
     private sealed record Place(
         string Destination, RulePlace.Types.Kind Kind, string Senders, string FreeLabel, string File);
 }

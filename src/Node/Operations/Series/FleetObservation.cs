@@ -8,7 +8,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Series;
 
-/// <summary>Has all nodes observe their series at the same time, and asks them in rounds until each is done.</summary>
+/// <summary>Starts an observation of series on all nodes at the same time, and polls them until each is done.</summary>
 internal sealed class FleetObservation(
     Participation cluster, Roster roster, IReadOnlyList<Member> members, SeriesQuery query, TimeProvider time)
 {
@@ -139,7 +139,8 @@ internal sealed class FleetObservation(
     private static string DescribeFailure(Observer node) =>
         node.Error.Length == 0 ? $"node {node.Name} did not finish in time" : node.Error;
 
-    /// <summary>One node. Only its own request of a round changes it.</summary>
+    /// <summary>The state of one node's observation. It needs no lock, because each round has only one request for the
+    /// node.</summary>
     private sealed class Observer(Member member, string name)
     {
         public Member Member => member;

@@ -6,8 +6,8 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Operations.Series;
 
-/// <summary>Finds where in a node's configuration a rule sees all series of a destination under their final names,
-/// and no other series.</summary>
+/// <summary>Finds the place in a node's configuration for a drop rule. There the rule must see all series of a
+/// destination under their final names, and no other series.</summary>
 internal static class RulePlaces
 {
     private const string Label = "drop_metrics";

@@ -3,7 +3,7 @@ namespace Weir.Node.Operations.Series;
 /// <param name="Examples">Only in the report on one metric.</param>
 internal sealed record SeriesLabelAnswer(string Name, long Values, bool IsEstimate, IReadOnlyList<string> Examples);
 
-/// <param name="IsEstimate">Of <paramref name="Series"/>.</param>
+/// <param name="IsEstimate">Whether <paramref name="Series"/> is an estimate.</param>
 /// <param name="IsRateEstimate">Some samples were pushed, so their rate was measured during the observation.</param>
 internal record SeriesAmount(long Series, double SamplesPerMinute, bool IsEstimate, bool IsRateEstimate);
 
@@ -15,15 +15,16 @@ internal sealed record SeriesRowAnswer(
     SeriesLabelAnswer? TopLabel) : SeriesAmount(Series, SamplesPerMinute, IsEstimate, IsRateEstimate);
 
 /// <summary>Targets of a component that are scraped more often than once a minute.</summary>
-/// <param name="SamplesPerScrape">Which is what they would send per minute with an interval of a minute.</param>
+/// <param name="SamplesPerScrape">The samples of one scrape, which is also the rate per minute if the interval were one
+/// minute.</param>
 internal sealed record IntervalAnswer(string Component, double Seconds, double SamplesPerMinute, long SamplesPerScrape);
 
 /// <param name="Endpoint">"" if all endpoints get the same samples.</param>
-/// <param name="Tenant">"" for none; null if the rows are tenants.</param>
-/// <param name="Rows">With <c>drop</c>, only what the rule matches.</param>
-/// <param name="Other">The rows beyond the limit; null if there are none.</param>
+/// <param name="Tenant">Empty if the series have no tenant. Null if the report is grouped by tenant.</param>
+/// <param name="Rows">With <c>drop</c>, only the rows that the rule matches.</param>
+/// <param name="Other">The sum of the rows beyond the limit. Null if there are none.</param>
 /// <param name="Labels">Only in the report on one metric.</param>
-/// <param name="Saved">Only with <c>drop</c>.</param>
+/// <param name="Saved">The series and samples that the rule would save. Null without <c>drop</c>.</param>
 internal sealed record SeriesGroupAnswer(
     string Destination, string Endpoint, string? Tenant, long Series, double SamplesPerMinute, bool IsEstimate,
     bool IsRateEstimate, IReadOnlyList<SeriesRowAnswer> Rows, SeriesRowAnswer? Other,
@@ -31,14 +32,14 @@ internal sealed record SeriesGroupAnswer(
     : SeriesAmount(Series, SamplesPerMinute, IsEstimate, IsRateEstimate);
 
 /// <param name="Component">The id of the component that gets the rule, or that the new component goes before.</param>
-/// <param name="Nodes">The first of the nodes whose configuration needs it.</param>
+/// <param name="Nodes">The first few nodes whose configuration needs the rule.</param>
 /// <param name="Instruction">Where to put the rule, and how to apply it.</param>
-/// <param name="Text">In Alloy syntax.</param>
+/// <param name="Text">The rule in Alloy syntax.</param>
 internal sealed record DropRuleAnswer(string Component, IReadOnlyList<string> Nodes, string Instruction, string Text);
 
 internal sealed record DropAnswer(string Regex, IReadOnlyList<DropRuleAnswer> Rules, IReadOnlyList<string> Warnings);
 
-/// <param name="Nodes">Those that answered.</param>
+/// <param name="Nodes">The number of nodes that answered.</param>
 /// <param name="Targets">0 for a reader that is limited to tenants, as is <paramref name="TargetsSeen"/>.</param>
 /// <param name="Missing">Which nodes, targets or series are not counted, and why.</param>
 internal sealed record SeriesBasis(
@@ -50,5 +51,5 @@ internal sealed record SeriesBasis(
 internal sealed record SeriesAnswer(
     string By, string Metric, IReadOnlyList<SeriesGroupAnswer> Groups, DropAnswer? Drop, SeriesBasis Basis);
 
-/// <param name="RemainingSeconds">At most.</param>
+/// <param name="RemainingSeconds">An upper bound on the remaining time.</param>
 internal sealed record SeriesProgress(double Seconds, double RemainingSeconds, int Targets, int TargetsSeen);

@@ -6,7 +6,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Operations.Series;
 
-/// <summary><c>weir series</c>: which metrics make up the series, and a rule that drops some of them.</summary>
+/// <summary><c>weir series</c> shows which metrics have the most series, and can print a rule that drops some of
+/// them.</summary>
 internal sealed class SeriesCommand
 {
     private readonly AdminClient.Options _asking = new();

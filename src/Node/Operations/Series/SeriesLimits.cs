@@ -1,6 +1,6 @@
 namespace Weir.Node.Operations.Series;
 
-/// <summary>Times and sizes of the series report.</summary>
+/// <summary>Time and size limits for the series report.</summary>
 internal static class SeriesLimits
 {
     /// <summary>The longest observation.</summary>
@@ -10,17 +10,17 @@ internal static class SeriesLimits
     /// holds a batch back.</summary>
     public const int PushSeconds = 65;
 
-    /// <summary>Observations that a node has at once.</summary>
+    /// <summary>The maximum number of concurrent observations on a node.</summary>
     public const int OpenMax = 4;
 
     public const int RowsDefault = 20;
 
     public const int RowsMax = 100_000;
 
-    /// <summary>Characters of a metric, label or expression in a request.</summary>
+    /// <summary>The maximum length of a metric, label or expression in a request, in characters.</summary>
     public const int TextLengthMax = 4096;
 
-    /// <summary>Targets or nodes that one list names.</summary>
+    /// <summary>The maximum number of targets or nodes that one list names.</summary>
     public const int NamedMax = 20;
 
     /// <summary>The merged counts of all nodes may be this many times as large as those of one.</summary>
@@ -31,7 +31,7 @@ internal static class SeriesLimits
 
     public static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>An observation that nobody has asked for so long ends. It is also how long the asking node waits
-    /// beyond the observation.</summary>
+    /// <summary>An observation ends if it has not been polled for this long. The polling node also waits this much
+    /// longer than the observation lasts.</summary>
     public static readonly TimeSpan UnaskedMax = TimeSpan.FromSeconds(30);
 }

@@ -112,7 +112,8 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
         return table;
     }
 
-    /// <summary>The output is valid Alloy syntax: all but the rules is a comment.</summary>
+    /// <summary>Prints the drop rules. Standard output is valid Alloy syntax, because all other text is in
+    /// comments.</summary>
     private void PrintRules(SeriesAnswer answer, DropAnswer drop)
     {
         void Comment(string text) => screen.WriteLine($"// {text}");

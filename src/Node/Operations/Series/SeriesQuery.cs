@@ -7,11 +7,11 @@ namespace Weir.Node.Operations.Series;
 
 internal enum SeriesGrouping { Metric, Tenant, Node, Label }
 
-/// <summary>What a series report is to show.</summary>
-/// <param name="By">As the request has it.</param>
-/// <param name="Metric">"" for all.</param>
+/// <summary>The parameters of a series report.</summary>
+/// <param name="By">The grouping as the request gives it: <c>metric</c>, <c>tenant</c>, <c>node</c> or a label.</param>
+/// <param name="Metric">The metric to report on. Empty for all metrics.</param>
 /// <param name="Drop">Matches the metrics for which a rule is wanted.</param>
-/// <param name="Tenants">Empty for all.</param>
+/// <param name="Tenants">The tenants to report on. Empty for all tenants.</param>
 internal sealed record SeriesQuery(
     string By, string Metric, GoRegex? Drop, IReadOnlyList<string> Tenants, int Limit, int Seconds)
 {

@@ -12,7 +12,7 @@ namespace Weir.Node.Operations.Series;
 /// <summary>Merges the series of all nodes into the answer to one request. Not thread-safe.</summary>
 internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
 {
-    /// <summary>Notes about scrape intervals.</summary>
+    /// <summary>The maximum number of notes about scrape intervals.</summary>
     private const int IntervalNotesMax = 5;
 
     private readonly ObservedSeries _counts = new(SeriesLimits.FleetScale);
@@ -88,7 +88,8 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
             + FormattableString.Invariant($"{60 / one.Key.Seconds:0.#}: {one.Now:#,0} a minute. ")
             + $"With scrape_interval = \"60s\" it would send {Amount.Of(one.Then, "sample")} a minute.");
 
-    /// <summary>The writers refuse the series of a tenant that their host is not enrolled for.</summary>
+    /// <summary>Whether the writers accept the series. They reject a tenant that the host is not enrolled
+    /// for.</summary>
     private bool IsAccepted(Member node, string tenant) =>
         !fleet.IsWriter || HostRights.IsEnrolledFor(node.State, tenant);
 

@@ -3,7 +3,7 @@ using Weir.Routing.Delivery.Series;
 
 namespace Weir.Node.Operations.Series;
 
-/// <summary>Folds and sums the rows of one group.</summary>
+/// <summary>Groups the rows of one destination and tenant into metric families, and sums rows.</summary>
 internal sealed class SeriesRows(ObservedGroup group)
 {
     /// <summary>For each metric, whether it has buckets or quantiles.</summary>

@@ -11,8 +11,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Operations.Series;
 
 /// <summary>Observes this node's series on request.</summary>
-/// <remarks>The asker repeats its request until the result is there. When the asker stops, the observation ends.
-/// </remarks>
+/// <remarks>The caller polls until the result is ready. The observation ends when the polling stops.</remarks>
 /// <param name="isStandalone">The node is not part of a fleet.</param>
 internal sealed class SeriesService(
     NodeSelf self, Func<IReadOnlyList<ComponentState>> running, SeriesTaps taps, bool isStandalone, TimeProvider time)
@@ -20,7 +19,7 @@ internal sealed class SeriesService(
 {
     private const int TargetLengthMax = 200;
 
-    /// <summary>For a scrape to pass through the pipeline.</summary>
+    /// <summary>Extra time for a scrape to pass through the pipeline.</summary>
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
@@ -76,7 +75,7 @@ internal sealed class SeriesService(
         return part;
     }
 
-    /// <summary>By its labels, because its URL may hold a credential.</summary>
+    /// <summary>Describes a target by its labels, because its URL may contain a credential.</summary>
     private static string Describe(TargetScraper scraper)
     {
         var target = scraper.Target;

@@ -4,13 +4,13 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Operations.Status;
 
-/// <summary>Prints what runs on a node as a tree. Below each parent those with faults come first.</summary>
+/// <summary>Prints a node's actor tree. Below each parent, the actors with faults come first.</summary>
 internal static class ActorTree
 {
-    /// <summary>Actors without children that are printed below one parent; <c>--json</c> has all.</summary>
+    /// <summary>The maximum number of leaf actors that are printed below one parent. <c>--json</c> lists all.</summary>
     private const int LeavesMax = 20;
 
-    /// <summary>Last faults that are printed, the newest.</summary>
+    /// <summary>The maximum number of faults that are printed, the newest first.</summary>
     private const int FaultsMax = 10;
 
     public static void Print(ActorStatus host, Screen screen)

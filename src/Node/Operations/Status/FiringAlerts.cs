@@ -15,7 +15,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
 {
     private const int NamesMax = 5, FindingsMax = 3;
 
-    /// <summary>A node that is too old, or runs without alerts, has none.</summary>
+    /// <summary>Reads the node's alerts. The list is empty if the node is too old or runs without alerting.</summary>
     public static async Task<FiringAlerts> ReadAsync(AdminClient client, CancellationToken cancel)
     {
         try
@@ -31,7 +31,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
     /// <param name="check">The host check of a finding; null for another alert.</param>
     public static string NameExample(string? check) => check is null ? "Example" : "Its log";
 
-    /// <summary>Prints what follows the summary of an alert.</summary>
+    /// <summary>Prints an alert's example line and remedy, which follow its summary.</summary>
     public static void PrintAdvice(string? check, string? example, string remedy, Screen screen)
     {
         if (example?.Length > 0) screen.WriteWrapped($"{NameExample(check)}: {example}", prefix: "  ");
@@ -39,7 +39,8 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
     }
 
     /// <summary>Prints the first findings of the host checks in full.</summary>
-    /// <param name="isFirst">Nothing is above them, so each has its empty line below.</param>
+    /// <param name="isFirst">Whether nothing was printed before. The empty line then goes below each finding instead of
+    /// above it.</param>
     /// <returns>The other alerts.</returns>
     public FiringAlerts PrintFindings(Screen screen, bool isFirst)
     {
@@ -58,7 +59,8 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
         return new FiringAlerts([.. Alerts.Where(alert => !findings.Contains(alert))]);
     }
 
-    /// <param name="printed">Alerts that are named after the codes of these problems would only repeat them.</param>
+    /// <param name="printed">The problems that were already printed. Alerts named after their codes are skipped as
+    /// duplicates.</param>
     public void Print(IReadOnlyList<Problem> printed, Screen screen)
     {
         var codes = printed.Select(problem => problem.Code).ToHashSet();

@@ -9,16 +9,17 @@ using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Node.Operations.Status;
 
-/// <summary><c>/api/v1/overview</c>: whether all of the cluster is well, and what to mend.</summary>
+/// <summary><c>/api/v1/overview</c>: the health of the whole cluster, with its problems and their remedies.</summary>
 internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
-    /// <summary>Nodes of a fleet whose ledgers are added up for it. Of a larger one, <c>weir ledger</c> does
-    /// that.</summary>
+    /// <summary>The largest fleet, in nodes, whose ledgers the overview adds up. For a larger one, use <c>weir
+    /// ledger</c>.</summary>
     private const int AskedMax = 1024;
 
     private static readonly TimeSpan RecentMin = TimeSpan.FromHours(1);
 
-    /// <summary>All nodes are asked for their ledger, so viewers share an answer.</summary>
+    /// <summary>How long the combined ledger is cached. Reading it asks all nodes, so viewers share one
+    /// result.</summary>
     private static readonly TimeSpan LinesKeptFor = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -33,7 +34,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     public async Task<ClusterOverview> ReadAsync(TimeSpan linesKeptFor)
     {
         var lines = await ReadLinesAsync(linesKeptFor);
-        // A description from before the ledger was read could lack the problem of a loss that the ledger shows.
+        // Refresh this node's state, which could otherwise lack the problem for a loss that the ledger already shows.
         cluster.Presence.RefreshNow();
         var facts = new ClusterFacts(Roster.Read(cluster.Members), cluster.Pauses, time.GetUtcNow()) { Ledger = lines };
         return ClusterOverview.Of(cluster.Self.Id, facts);
@@ -53,13 +54,13 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     private async Task<RecentLines?> AskAsync()
     {
         if (cluster.Members.All.Count > AskedMax) return null;
-        // Far enough back for all that waits.
+        // Go back far enough to include the oldest backlog.
         var oldest = new ClusterView(cluster.Members.All, cluster.Pauses).Lanes
             .Select(lane => TimeSpan.FromSeconds(lane.LagSeconds)).Append(RecentMin).Max();
         var now = time.GetUtcNow();
         var ledger = await new ClusterLedger(cluster).ReadAsync(
             SinceParameter.HourOf(now - oldest), LedgerGrouping.Source, CancellationToken.None);
-        // It counts by the hour, and a new node has not run for so long.
+        // The ledger counts whole hours, but a new node may have started within the first one.
         var since = ledger.Began > ledger.Since && ledger.Began < now ? ledger.Began : ledger.Since;
         var departed = cluster.Members.Inventory?.ListDeparted(since) ?? [];
         return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))])

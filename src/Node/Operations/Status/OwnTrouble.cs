@@ -7,14 +7,14 @@ using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Node.Operations.Status;
 
-/// <summary>Tells in one line what is wrong with this node: the worst that <c>weir status</c> would name of it
-/// alone.</summary>
-/// <param name="own">A component whose health is told in another way.</param>
+/// <summary>Describes in one line the worst error that <c>weir status</c> would report for this node alone.</summary>
+/// <param name="own">A component whose problems are ignored here, because its health is reported in another
+/// way.</param>
 internal sealed class OwnTrouble(Participation cluster, string own, TimeProvider time)
 {
     private static readonly TimeSpan Recent = TimeSpan.FromHours(1);
 
-    /// <returns>"" where lines are read and delivered, or only somebody should look at something.</returns>
+    /// <returns>The error, or an empty string if the node has only warnings or no problems.</returns>
     public async Task<string> ReadAsync(CancellationToken cancel)
     {
         var self = cluster.Self.Id;

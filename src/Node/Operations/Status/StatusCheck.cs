@@ -9,10 +9,12 @@ namespace Weir.Node.Operations.Status;
 /// <param name="failsFrom">The lowest level that fails the check.</param>
 internal sealed class StatusCheck(ProblemLevel failsFrom, TimeProvider time)
 {
-    /// <summary>A writer gives its nodes 15 s, and may first have to read its journal.</summary>
+    /// <summary>The longest wait for nodes to reconnect. A writer gives them 15 s, and may first have to read its
+    /// journal.</summary>
     private static readonly TimeSpan SettleWithin = TimeSpan.FromSeconds(30);
 
-    /// <summary>A host's first report still has the failures from the time when the writer was down.</summary>
+    /// <summary>The further wait for problems to clear. A host's first report still has the failures from when the
+    /// writer was down.</summary>
     private static readonly TimeSpan RecoverWithin = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);

@@ -10,11 +10,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Status;
 
-/// <summary><c>weir status</c>: whether the cluster is well, what to mend, and how its parts are. Any node can
-/// answer.</summary>
+/// <summary><c>weir status</c> shows the cluster's health, its problems with their remedies, and its nodes and
+/// destinations. Any node can answer.</summary>
 internal static class StatusCommand
 {
-    /// <summary>Lanes in trouble that are printed; <c>weir lanes</c> has all.</summary>
+    /// <summary>The maximum number of troubled lanes that are printed. <c>weir lanes</c> lists all.</summary>
     private const int TroubledMax = 20;
 
     public static Command Create()
@@ -85,7 +85,7 @@ internal static class StatusCommand
 
     private static async Task<int> PrintAsync(AdminClient client, CancellationToken cancel)
     {
-        // At once: of a large fleet each answer takes a moment.
+        // Send the requests concurrently, because each takes a moment in a large fleet.
         var (all, named, judged) = (
             client.GetAsync<ClusterAnswer>("/api/v1/cluster?brief=true", cancel),
             client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.FindOverviewAsync(cancel));
@@ -95,7 +95,8 @@ internal static class StatusCommand
         var isTerminal = client.Screen.Width is not null;
         if (overview is not null)
         {
-            // A dead service must not come after a green headline.
+            // If Weir itself has no problems, findings go first, so that a green headline does not precede a dead
+            // service.
             var firing = await alerts;
             if (isTerminal && overview.Problems.Count == 0)
                 firing = firing.PrintFindings(client.Screen, isFirst: true);
@@ -116,7 +117,7 @@ internal static class StatusCommand
         if (isTerminal && cluster is { Broker: null, Members: [var only] }) PrintAlone(cluster, only, client.Screen);
         else PrintNodes(cluster, client.Screen);
         PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
-        // The problems above say the same as the table of lanes, which stays for scripts.
+        // The table of lanes repeats the problems above, so it is printed only for scripts and older nodes.
         if (isTerminal && overview is not null) return ExitCodes.Done;
         PrintTroubled(cluster, client.Screen);
         if (destinations.Exists(one => one.WaitingFragments > 0))
@@ -179,7 +180,7 @@ internal static class StatusCommand
             connected += $"; without a connection: {string.Join(", ", broker.Disconnected.Select(names.Of))}";
         }
 
-        // The node that is asked may be the only one that can be heard.
+        // Always show the cause: without the broker, the answering node may be the only one whose state is known.
         if (broker.Troubles.Count > 0)
         {
             var (_, since, reason) = broker.Troubles.MinBy(trouble => trouble.Since)!;
@@ -201,14 +202,15 @@ internal static class StatusCommand
         {
             if (!destination.IsDefined && hasBroker)
             {
-                // A writer would tell how much lies with the broker.
+                // Only a writer of this destination can report its backlog in the broker.
                 table.Add(
                     destination.Id, Readable.Unknown, Readable.Unknown, Readable.Unknown,
                     new Cell("NO WRITER DEFINES IT: its data is buffered", Tone.Bad));
                 continue;
             }
 
-            // A count of batches is easily taken for lines, but a broker's backlog has no other measure.
+            // A count of batches is easily mistaken for lines, so a terminal shows it only for a broker's backlog,
+            // which has no other measure.
             var batches = isPiped || hasBroker ? Readable.Count(destination.WaitingFragments) : "";
             table.Add(
                 destination.Id, batches, Readable.Bytes(destination.WaitingBytes),

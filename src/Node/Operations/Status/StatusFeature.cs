@@ -5,7 +5,8 @@ using Weir.Node.Store;
 
 namespace Weir.Node.Operations.Status;
 
-/// <summary>Whether all is well, and what to mend.</summary>
+/// <summary>Registers the commands and the API that report the cluster's health, its problems and their
+/// remedies.</summary>
 internal sealed class StatusFeature(Func<StoreUsage?> measureStore) : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [StatusCommand.Create(), SupportCommand.Create()];

@@ -4,7 +4,7 @@ using Weir.Node.Store;
 namespace Weir.Node.Operations.Status;
 
 /// <param name="Node">The name of the node that answers.</param>
-/// <param name="Store">Null if it has none.</param>
+/// <param name="Store">Null if the node has no embedded store.</param>
 internal sealed record StoreUsageAnswer(string Node, StoreUsage? Store);
 
 /// <summary><c>/api/v1/logs/store</c>: the size of this node's store.</summary>

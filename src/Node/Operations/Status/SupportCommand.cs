@@ -12,10 +12,11 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Status;
 
-/// <summary><c>weir support</c>: one file with all that a bug report needs, and no secret.</summary>
+/// <summary><c>weir support</c> writes an archive with the diagnostics that a bug report needs, without
+/// secrets.</summary>
 internal static class SupportCommand
 {
-    // What the node answers has its credentials masked already.
+    // The node masks credentials in these responses.
     private static readonly (string File, string Path)[] Answers =
     [
         ("overview.json", NodeAnswers.OverviewPath), ("cluster.json", "/api/v1/cluster"),
@@ -44,7 +45,7 @@ internal static class SupportCommand
             var now = TimeProvider.System.GetUtcNow();
             var path = parsed.GetValue(output)
                 ?? $"weir-support-{now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.tar.gz";
-            // First: who cannot be asked leaves no file behind.
+            // Collect before creating the file, so that an unreachable node leaves no file behind.
             var parts = await CollectAsync(client, token);
             await WriteAsync(path, parts, token);
             client.Output.WriteLine(
@@ -58,7 +59,7 @@ internal static class SupportCommand
     private static async Task<List<(string File, string Text)>> CollectAsync(
         AdminClient client, CancellationToken cancel)
     {
-        await client.GetNamesAsync(cancel); // every version answers this
+        await client.GetNamesAsync(cancel); // tests the connection with a route that every version has
         List<(string File, string Text)> parts = [("versions.txt", Versions())];
         foreach (var (file, path) in Answers)
         {
@@ -68,7 +69,7 @@ internal static class SupportCommand
             }
             catch (AdminRefusalException refused)
             {
-                // A bundle with a gap helps more than none.
+                // An incomplete bundle is more useful than none.
                 parts.Add((file, refused.Message));
             }
         }

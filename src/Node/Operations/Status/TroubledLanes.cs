@@ -22,7 +22,7 @@ internal static class TroubledLanes
                BacklogBytes = parts.Sum(part => part.BacklogBytes),
                BytesPerSecond = parts.Sum(part => part.BytesPerSecond),
                RefusedEntries = parts.Sum(part => part.RefusedEntries),
-               Storms = null, // they are no errors, and a problem or a note above the table names them
+               Storms = null, // storms are not errors, and a problem or note above the table reports them
            },
     ];
 }

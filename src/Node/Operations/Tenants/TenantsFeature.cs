@@ -4,7 +4,7 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Operations.Tenants;
 
-/// <summary>The state of each tenant at each endpoint.</summary>
+/// <summary>Registers the command and the API that show the state of each tenant at each endpoint.</summary>
 internal sealed class TenantsFeature : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [TenantsCommand.Create()];

@@ -5,10 +5,10 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary>The whole terminal, given back as it was when disposed.</summary>
+/// <summary>Puts the terminal into full-screen mode, and restores it when disposed.</summary>
 internal sealed class FullScreen : IDisposable
 {
-    private const string Enter = "\e[?1049h\e[?25l"; // another screen, without a cursor
+    private const string Enter = "\e[?1049h\e[?25l"; // switch to the alternate screen and hide the cursor
     private const string Leave = "\e[?25h\e[?1049l";
     private const string Top = "\e[H";
     private const string EndOfLine = "\e[K";
@@ -17,11 +17,11 @@ internal sealed class FullScreen : IDisposable
     private readonly Channel<ConsoleKeyInfo> _keys = Channel.CreateUnbounded<ConsoleKeyInfo>();
     private readonly List<PosixSignalRegistration> _signals;
 
-    /// <param name="changed">Set when a key was pressed, or the terminal has another size.</param>
-    /// <param name="stop">Called when the process is told to end.</param>
+    /// <param name="changed">Set when a key is pressed or the terminal is resized.</param>
+    /// <param name="stop">Called on SIGTERM or SIGHUP.</param>
     public FullScreen(Signal changed, Action stop)
     {
-        // As a key: the terminal is given back before the process ends.
+        // Read Ctrl-C as a key, so that the terminal is restored before the process exits.
         Console.TreatControlCAsInput = true;
         Console.Out.Write(Enter);
         _signals =
@@ -49,7 +49,7 @@ internal sealed class FullScreen : IDisposable
 
     public bool TryReadKey(out ConsoleKeyInfo key) => _keys.Reader.TryRead(out key);
 
-    /// <summary>Draws over what is there, so that nothing flickers.</summary>
+    /// <summary>Overwrites the screen without clearing it first, which avoids flicker.</summary>
     public static void Draw(IReadOnlyList<string> lines) =>
         Console.Out.Write(Top + string.Join($"{EndOfLine}\n", lines) + EndOfLine + Rest);
 

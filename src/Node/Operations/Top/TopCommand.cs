@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary><c>weir top</c>: the cluster live in a terminal.</summary>
+/// <summary><c>weir top</c> shows a live view of the cluster in a terminal.</summary>
 internal static class TopCommand
 {
     public static Command Create()
@@ -22,7 +22,7 @@ internal static class TopCommand
                     $"`weir top` needs a terminal: use {client.Screen.Suggest("weir status")} in scripts");
             }
 
-            await client.GetOverviewAsync(token); // a wrong address or token is said before the screen is taken
+            await client.GetOverviewAsync(token); // report a wrong address or token before going full-screen
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(token);
             await RunAsync(client, stop);
             return ExitCodes.Done;

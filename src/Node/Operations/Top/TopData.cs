@@ -6,16 +6,16 @@ using Weir.Routing.Cluster.Overview;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary>What the node answered last.</summary>
-/// <param name="Letters">Null while nobody looks at them.</param>
+/// <summary>The node's latest responses, from which <c>weir top</c> draws a frame.</summary>
+/// <param name="Letters">The dead letters. Null unless their view is open.</param>
 internal sealed record TopData(
     ClusterOverview Overview, ClusterAnswer Cluster, IReadOnlyList<DestinationView> Destinations,
     IReadOnlyList<DeadLetterAnswer>? Letters)
 {
-    /// <summary>Dead letters that are listed.</summary>
+    /// <summary>The maximum number of dead letters that are listed.</summary>
     private const int LettersMax = 1000;
 
-    /// <summary>Null: <see cref="Cluster"/> was read without a query.</summary>
+    /// <summary>The query with which <see cref="Cluster"/> was read. Null if there was none.</summary>
     public ClusterQuery? Query { get; init; }
 
     public NodeNames Names => field ??= Cluster.Page is { } page
@@ -27,7 +27,8 @@ internal sealed record TopData(
     public double GetRate(string destination) => Cluster.Page?.BytesPerSecond.GetValueOrDefault(destination)
         ?? Cluster.Lanes.Where(lane => lane.Destination == destination).Sum(lane => lane.BytesPerSecond);
 
-    /// <param name="query">Null: the first page of the view. An older node ignores it and gives all rows.</param>
+    /// <param name="query">The page to read, or null for the view's first page. An older node ignores it and returns
+    /// all rows.</param>
     public static async Task<TopData> ReadAsync(
         AdminClient client, TopView view, ClusterQuery? query, CancellationToken cancel)
     {

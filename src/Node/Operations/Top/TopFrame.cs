@@ -6,11 +6,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary>One picture of <c>weir top</c>: lines that fit the terminal.</summary>
-/// <param name="size">Of the terminal, in characters.</param>
+/// <summary>Renders one frame of <c>weir top</c> as lines that fit the terminal.</summary>
+/// <param name="size">The terminal's size in characters.</param>
 internal sealed class TopFrame(TopState state, (int Width, int Height) size, bool hasColour)
 {
-    /// <summary>Rows of the table that problems leave room for.</summary>
+    /// <summary>The number of table rows that the list of problems must leave room for.</summary>
     private const int RowsMin = 4;
 
     private const string Waiting = "waiting for the node to respond";
@@ -26,8 +26,8 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
         ("p", "pause or resume updates"), ("q, ctrl-c", "quit"),
     ];
 
-    /// <param name="data">Null: no answer has come yet.</param>
-    /// <param name="failure">Why there is no newer answer; "" where there is.</param>
+    /// <param name="data">Null until the first response arrives.</param>
+    /// <param name="failure">Why the last update failed. Empty if it succeeded.</param>
     /// <returns>At most as many lines as the terminal has.</returns>
     public IReadOnlyList<string> Render(TopData? data, string failure)
     {
@@ -62,7 +62,7 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
         return lines;
     }
 
-    /// <summary>What is written so far, without empty lines at its end.</summary>
+    /// <summary>Returns the lines written so far, without trailing empty lines.</summary>
     private static List<string> LinesOf(Screen screen) =>
         [.. (screen.Output.ToString() ?? "").TrimEnd('\n').Split('\n')];
 
@@ -129,7 +129,8 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
     private void WriteRows(
         Screen screen, TopData data, TopProblems problems, Column[] columns, List<TopRow> rows)
     {
-        // Two empty lines, what counts problems, the table's head, what names columns without room, and the keys.
+        // Reserved lines: two empty ones, the count of problems, the table header, the note on hidden columns, and the
+        // key help.
         const int around = 6;
         problems.Print(
             screen, state.Selected,
@@ -142,7 +143,7 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
             return;
         }
 
-        // One line is the table's head, one names columns without room, one the keys.
+        // Reserved lines: an empty one, the table header, the note on hidden columns, and the key help.
         var room = Math.Max(size.Height - LinesOf(screen).Count - 4, 1);
         var selected = state.Selected - problems.Count;
         var first = Math.Max(selected - room + 1, 0);

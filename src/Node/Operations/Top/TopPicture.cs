@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary>Asks the node as long as somebody looks, and keeps what it answered last.</summary>
+/// <summary>Polls the node while <c>weir top</c> runs, and holds its latest responses and the view's state.</summary>
 /// <param name="changed">Set when there is something new to draw.</param>
 internal sealed class TopPicture(AdminClient client, Signal changed)
 {
@@ -14,10 +14,10 @@ internal sealed class TopPicture(AdminClient client, Signal changed)
 
     public TopState State { get; } = new();
 
-    /// <summary>Null: no answer has come yet.</summary>
+    /// <summary>Null until the first response arrives.</summary>
     public TopData? Data => _data;
 
-    /// <summary>Why there is no newer answer; "" where there is.</summary>
+    /// <summary>Why the last update failed. Empty if it succeeded.</summary>
     public string Failure => _failure;
 
     public void Press(ConsoleKeyInfo key)

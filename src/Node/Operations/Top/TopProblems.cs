@@ -4,16 +4,16 @@ using Weir.Routing.Cluster.Overview;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary>The problems of the Flow, each with cause and remedy. Where the terminal has no room for all, the selected
-/// one is among those that are shown.</summary>
-/// <param name="now">By the clock of the node that answered.</param>
+/// <summary>Draws the problems in the Flow view, each with its cause and remedy. If not all fit the terminal, it
+/// scrolls to the selected one.</summary>
+/// <param name="now">The current time, by the clock of the node that answered.</param>
 internal sealed class TopProblems(IReadOnlyList<Problem> all, DateTimeOffset now)
 {
     private const string Mark = "› ";
 
     public int Count => all.Count;
 
-    /// <summary>Those of the Flow that have the filter's text; other views have none.</summary>
+    /// <summary>Selects the problems that contain the filter's text. Only the Flow view has any.</summary>
     public static TopProblems Of(TopState state, TopData data) => new(
         state.View != TopView.Flow ? [] :
         [
@@ -34,8 +34,9 @@ internal sealed class TopProblems(IReadOnlyList<Problem> all, DateTimeOffset now
         yield return ("remedy", problem.Remedy);
     }
 
-    /// <param name="selected">Place of a problem, or behind all of them.</param>
-    /// <param name="room">Lines that they may take, and one more that counts them.</param>
+    /// <param name="selected">The index of the selected problem. It is past the last one if a table row is
+    /// selected.</param>
+    /// <param name="room">The number of lines available for problems. A line with their count may be added.</param>
     public void Print(Screen screen, int selected, int room)
     {
         if (all.Count == 0) return;

@@ -5,8 +5,8 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary>A cell with what it is sorted by.</summary>
-/// <param name="Order">A text, or a number: the largest comes first.</param>
+/// <summary>A table cell with its sort key.</summary>
+/// <param name="Order">The sort key: a text, or a negated number, so that the largest sorts first.</param>
 internal readonly record struct TopCell(Cell Shown, IComparable Order)
 {
     public static implicit operator TopCell(string text) => new(text, text);
@@ -16,7 +16,7 @@ internal readonly record struct TopCell(Cell Shown, IComparable Order)
     public static TopCell Number(double number, Func<double, string> text) => new(text(number), -number);
 }
 
-/// <param name="Details">Everything that is known of it, by name.</param>
+/// <param name="Details">The names and values that the row's detail view shows.</param>
 internal sealed record TopRow(TopCell[] Cells, IReadOnlyList<(string Name, string Value)> Details);
 
 /// <summary>The table of a view.</summary>
@@ -37,7 +37,7 @@ internal sealed record TopRows(Column[] Columns, IReadOnlyList<TopRow> All)
             {
                 var rate = data.GetRate(one.Id);
                 var endpoints = string.Join(", ", one.Endpoints);
-                // A writer would tell how much lies with the broker.
+                // Only a writer of this destination knows its backlog in the broker.
                 var isKnown = one.IsDefined || data.Cluster.Broker is null;
                 return new TopRow(
                     [

@@ -2,7 +2,7 @@ namespace Weir.Node.Operations.Top;
 
 internal enum TopView : byte { Flow, Lanes, Nodes, DeadLetters }
 
-/// <summary>What the operator looks at, and how keys change it.</summary>
+/// <summary>The state of the <c>weir top</c> user interface, and how key presses change it.</summary>
 internal sealed class TopState
 {
     private const int PageRows = 10;
@@ -13,26 +13,26 @@ internal sealed class TopState
 
     public TopView View { get; private set; }
 
-    /// <summary>Rows without it are left out; "" for none.</summary>
+    /// <summary>Only rows that contain this text are shown. Empty for no filter.</summary>
     public string Filter { get; private set; } = "";
 
-    /// <summary>Keys go into the filter.</summary>
+    /// <summary>Whether key presses are currently edits of the filter.</summary>
     public bool IsTyping { get; private set; }
 
-    /// <summary>The picture stands still.</summary>
+    /// <summary>Whether automatic updates are paused.</summary>
     public bool IsPaused { get; private set; }
 
     public bool ShowsHelp { get; private set; }
 
-    /// <summary>Everything that is known of the selected row.</summary>
+    /// <summary>Whether the selected row's details are shown instead of the table.</summary>
     public bool ShowsDetail { get; private set; }
 
     public bool IsOver { get; private set; }
 
-    /// <summary>As wished; there may be fewer rows.</summary>
+    /// <summary>The index of the selected row. It can be out of range until <see cref="Limit"/> is called.</summary>
     public int Selected { get; private set; }
 
-    /// <summary>Number of a column, as wished; there may be fewer.</summary>
+    /// <summary>The index of the sort column. It can be out of range until <see cref="Limit"/> is called.</summary>
     public int SortedBy => _sortedBy[(int)View];
 
     /// <summary>The requested page of a long list, from 0.</summary>
@@ -48,10 +48,10 @@ internal sealed class TopState
         if ((View, Filter, SortedBy) != before) Page = 0;
     }
 
-    /// <summary>Keeps <see cref="Page"/> within a list of so many rows.</summary>
+    /// <summary>Clamps <see cref="Page"/> to the pages of a list with this many rows.</summary>
     public void LimitPage(int rows) => Page = Math.Min(Page, Math.Max(rows - 1, 0) / TopPaging.RowsMax);
 
-    /// <summary>There are no more rows and columns than these.</summary>
+    /// <summary>Brings the selected row and the sort column into the range of the current table.</summary>
     public void Limit(int rows, int columns)
     {
         Selected = Math.Clamp(Selected, 0, Math.Max(rows - 1, 0));
