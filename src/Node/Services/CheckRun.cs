@@ -12,8 +12,8 @@ internal static class CheckRun
 {
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>Asks until the time is over, or until a container has crashed or could not start. Other trouble, such
-    /// as a failed health check, can end in time.</summary>
+    /// <summary>Polls the list of services until the time is up, or until a container has crashed or failed to start.
+    /// Other trouble, such as a failed health check, may still clear up.</summary>
     /// <returns>The last answer.</returns>
     public static async Task<ServiceList> WatchAsync(
         Func<Task<ServiceList>> ask, bool isNamed, TimeSpan duration, TimeProvider time, CancellationToken cancel)
@@ -28,7 +28,7 @@ internal static class CheckRun
             }
             catch (Exception away) when (away is HttpRequestException or AdminRefusalException { IsTemporary: true })
             {
-                // The deploy may restart Weir too. The last request reports a failure that lasts.
+                // The deploy may restart Weir too. If the failure persists, the final request reports it.
             }
 
             await Task.Delay(TimeSpan.FromTicks(Math.Clamp(end.Left.Ticks, 0, AskEvery.Ticks)), time, cancel);
@@ -84,7 +84,8 @@ internal static class CheckRun
 
     private static bool IsFinal(Objection failure) => failure.Container.Judge().Check == CheckResult.Failed;
 
-    /// <summary>A workload is on no host, and its source has worded the cause.</summary>
+    /// <summary>Describes a Kubernetes workload. It has no host, and its platform supplies the text of the
+    /// cause.</summary>
     private static string DescribeWorkload(Objection objection)
     {
         var workload = objection.Container;

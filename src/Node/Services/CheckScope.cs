@@ -4,7 +4,7 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Services;
 
-/// <summary>Decides which gaps in a list keep a check from passing. It is pure.</summary>
+/// <summary>Decides which missing nodes and platforms keep <c>weir services --check</c> from passing. Pure.</summary>
 internal sealed class CheckScope
 {
     private readonly string _wanted;
@@ -13,7 +13,7 @@ internal sealed class CheckScope
     private readonly HashSet<PlatformKind> _platforms;
     private readonly bool _hasWatcher;
 
-    /// <param name="rows">Those that the name has selected on the nodes that answered.</param>
+    /// <param name="rows">The rows that the requested name selects on the nodes that answered.</param>
     public CheckScope(string wanted, List<ServiceRow> rows, IEnumerable<NodeServices> answers)
     {
         _wanted = wanted;
@@ -37,10 +37,10 @@ internal sealed class CheckScope
             instances.Count > 0 ? instances.Select(instance => instance.Platform) : Enum.GetValues<PlatformKind>());
     }
 
-    /// <summary>Whether the check may cover workloads, and no watcher has answered.</summary>
+    /// <summary>Whether the check may cover Kubernetes workloads, but no node that watches them has answered.</summary>
     public bool LacksWatcher => !_hasWatcher && _platforms.Contains(PlatformKind.Kubernetes);
 
-    /// <summary>Whether the node is away, and may run a selected service.</summary>
+    /// <summary>Whether the node is absent and may run a selected service.</summary>
     public bool Lacks(Member node)
     {
         if (node.Absence is null || node.Absence.Status == HostStatus.Retired) return false;
@@ -58,7 +58,7 @@ internal sealed class CheckScope
         var readsSelected = report.Services.Any(part => part.IsRead && _rows.Contains(part.Name));
         return report.UncheckedPlatforms.Intersect(_platforms).Where(kind => kind switch
         {
-            PlatformKind.Containers => false, // a silent engine is a gap in every list
+            PlatformKind.Containers => false, // an unresponsive engine is already reported as a gap
             PlatformKind.Kubernetes => true, // other nodes read the lines of its pods
             _ => readsSelected,
         });

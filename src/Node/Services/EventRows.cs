@@ -3,13 +3,13 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>Gives each service its crashes, restarts, warnings and failed one-off runs. It is pure.</summary>
+/// <summary>Assigns crashes, restarts, warnings and failed one-off runs to their services. Pure.</summary>
 internal static class EventRows
 {
-    /// <summary>Of one service.</summary>
+    /// <summary>The maximum number of events for one service.</summary>
     private const int EventsMax = 200;
 
-    /// <summary>Adds the events of one node to its services, whose lines can be named otherwise.</summary>
+    /// <summary>Adds one node's events to its services, even if their lines use another service name.</summary>
     public static void AddTo(IEnumerable<ServicePart> parts, List<ServiceEvent> events)
     {
         var byService = events.ToLookup(known => new ServiceKey(known.Project, known.Service));
@@ -24,7 +24,7 @@ internal static class EventRows
         }
     }
 
-    /// <returns>The newest first, without those that this release cannot read.</returns>
+    /// <returns>The events, newest first, without those that this release cannot read.</returns>
     public static List<EventRow> Merge(IEnumerable<(string Host, ServiceEvent Event)> events) =>
     [
         .. events.Select(known => Describe(known.Host, known.Event)).OfType<EventRow>()

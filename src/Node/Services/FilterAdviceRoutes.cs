@@ -12,7 +12,8 @@ namespace Weir.Node.Services;
 /// <param name="ContainsFilter">The filter as <c>contains=true</c> rewrites it; null if it is invalid.</param>
 internal sealed record FilterAdviceAnswer(FilterAdvice? Advice, string? ContainsFilter);
 
-/// <summary><c>/api/v1/logs/advice</c>: corrects a filter. It is here because it needs the list of services.</summary>
+/// <summary><c>/api/v1/logs/advice</c>: suggests a correction for a filter. It is in this folder because it needs the
+/// list of services.</summary>
 internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet($"{SearchRoutes.Path}/advice", AdviseAsync);
@@ -39,7 +40,7 @@ internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider tim
         }
     }
 
-    /// <summary>Reads only the request's tenant and time range.</summary>
+    /// <summary>Looks up evidence on the fleet's nodes, within the request's tenant and time range.</summary>
     private sealed class FleetEvidence(
         Participation cluster, SearchParameters asked, bool isLimited, TimeProvider time, CancellationToken cancel)
         : IFilterEvidence
@@ -86,7 +87,7 @@ internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider tim
             }
             catch (OperationCanceledException)
             {
-                return null; // the advice that needs no evidence is still given
+                return null; // advice that needs no evidence can still be given
             }
         }
 

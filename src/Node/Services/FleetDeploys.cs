@@ -12,7 +12,7 @@ using Weir.Routing.Cluster.Membership;
 namespace Weir.Node.Services;
 
 /// <summary>The deploys of all nodes, for the list of errors.</summary>
-/// <param name="nodeNames">Also of the nodes without a deploy.</param>
+/// <param name="nodeNames">The names of all nodes, including those without a deploy.</param>
 internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> deploys, HashSet<string> nodeNames)
     : IDeployHistory
 {
@@ -25,7 +25,8 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
     private readonly ILookup<string, Deploy> _rolloutsByNamespace =
         deploys.Select(known => known.Deploy).Where(deploy => deploy.IsRollout).ToLookup(deploy => deploy.Project);
 
-    /// <summary>Deploys are only context, so a node that does not answer is left out.</summary>
+    /// <summary>Reads the deploys of all running nodes. They are only context, so a node that does not answer is
+    /// skipped.</summary>
     /// <param name="from">Milliseconds since the epoch.</param>
     public static async Task<IDeployHistory> ReadAsync(
         Participation cluster, long from, TimeProvider time, CancellationToken cancel)
@@ -64,7 +65,8 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
             origin.Project.Length > 0 ? other.Project == origin.Project : !other.HasNamesake;
     }
 
-    /// <summary>The pod tells the workload, whatever the lines are called and whichever node has read them.</summary>
+    /// <summary>Finds the rollout by the error's pod, which identifies the workload regardless of the lines' service
+    /// name and node.</summary>
     private Deploy? FindRollout(string space, string pod, long seenAt) => Deploys.FindBeforeError(
         _rolloutsByNamespace[space].Where(rollout => rollout.FirstPods.ContainsKey(pod)), seenAt, pod);
 

@@ -25,7 +25,8 @@ internal sealed class FleetServices(
     private readonly ConcurrentQueue<string> _missing = new();
     private int _countingNodes;
 
-    /// <summary>All rows get their containers, and a node that cannot list them is missing.</summary>
+    /// <summary>Whether the list is for <c>--check</c>. All rows then include their containers, and a node that cannot
+    /// list containers counts as missing.</summary>
     public bool IsCheck { get; init; }
 
     public TroubleSilences? Silences { get; init; }
@@ -90,7 +91,7 @@ internal sealed class FleetServices(
             yield return $"The services of stopped nodes are not listed: {PathGroups.Abbreviate(stopped)}.";
         if (_countingNodes > 0) yield return OlderReports.DescribeCountingNodes(_countingNodes);
 
-        // A store does not list a service whose lines are all older, so the remedy would not help there.
+        // A store does not list a service without lines in the last day, so the advice below would not help there.
         var recent = rows.Where(row => (row.LastLineAgeSeconds ?? 0) < ServiceLimits.ListedFor.TotalSeconds);
         var metered = recent.Where(row => _countingNodes > 0 ? row.BytesPerDay is not null : row.LinesPerMinute >= 0);
         if (!wanted.OnlyNames && metered.Any(row => row.Errors is null))

@@ -2,11 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Node.Services;
 
-/// <summary>Recognizes the names that Docker, Podman and <c>docker compose run</c> make up.</summary>
+/// <summary>Recognizes the container names that Docker, Podman and <c>docker compose run</c> generate.</summary>
 internal static partial class GeneratedNames
 {
-    /// <summary>The engines do not mark such names, and only the adjective tells one from <c>nightly_backup</c>.
-    /// </summary>
+    /// <summary>The adjectives in generated names. The engines do not mark such names, so only the adjective
+    /// distinguishes them from a name like <c>nightly_backup</c>.</summary>
     private const string Adjectives =
         " admiring adoring affectionate agitated amazing angry awesome beautiful blissful bold boring brave busy"
         + " charming clever compassionate competent condescending confident cool cranky crazy dazzling determined"

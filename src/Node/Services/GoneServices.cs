@@ -2,8 +2,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>Finds the quiet services whose pods or containers no longer exist. Only a platform that has answered is
-/// evidence for that. It is pure.</summary>
+/// <summary>Finds the quiet services whose pods or containers no longer exist. A service counts as gone only if its
+/// platform has answered. Pure.</summary>
 internal sealed class GoneServices(List<NodeServices> nodes)
 {
     private static readonly TimeSpan QuietMin = TimeSpan.FromMinutes(5);
@@ -25,7 +25,7 @@ internal sealed class GoneServices(List<NodeServices> nodes)
             && share.Node.Report.CheckedPlatforms.Contains(PlatformKind.Containers));
     }
 
-    /// <returns>The namespaces whose workloads are all known; "" stands for every one.</returns>
+    /// <returns>The namespaces whose workloads are all known. An empty string stands for all namespaces.</returns>
     private static HashSet<string> ListWatched(List<NodeServices> nodes)
     {
         var reports = nodes.ConvertAll(node => node.Report);

@@ -2,14 +2,14 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>Completes the figures of a row for the time before a node started, which its meter has not seen. They
-/// come from the stores, and are otherwise unknown. It is pure.</summary>
+/// <summary>Completes a row's figures for the time before a node started, which its <see cref="ServiceMeter"/> did not
+/// see. The figures come from the stores, or are marked as unknown. Pure.</summary>
 internal static class LineFigures
 {
     /// <summary>The summaries of a store have the time of a line only to the minute.</summary>
     private const double StoredPrecisionSeconds = 60;
 
-    /// <param name="row">With the figures of the meters.</param>
+    /// <param name="row">The row with the figures from the meters.</param>
     public static ServiceRow Complete(ServiceRow row, List<ServicePart> parts)
     {
         var meters = parts.FindAll(part => part.HasMeteredMs);
@@ -28,7 +28,7 @@ internal static class LineFigures
         var stored = parts.Select(part => part.Stored).OfType<StoredVolume>().GroupBy(volume => volume.IsCentral)
             .MaxBy(volumes => volumes.Sum(volume => (double)volume.Bytes))?.ToList();
         if (stored is null) return row;
-        // The old lines of a file get the time of their first read, and say nothing about a day.
+        // Old lines of a file are stamped with the time when they were first read, so they do not show a daily volume.
         var hasEarlierLines = !hasSeenLines || stored.Exists(volume => volume.FirstLineAgeMs > meteredMs);
         if (!hasEarlierLines) return row;
         var coversAllHosts = stored[0].IsCentral || meters.TrueForAll(part => part.Stored is not null);

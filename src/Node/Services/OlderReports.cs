@@ -14,7 +14,8 @@ namespace Weir.Node.Services;
 /// of this folder sees only the current form.</summary>
 internal static class OlderReports
 {
-    /// <summary>Completes a report in place. Afterwards, each instance has a condition and its word.</summary>
+    /// <summary>Converts a report to the current form, in place. Afterwards each instance has its condition, as far as
+    /// it can be derived.</summary>
     public static ServiceReport Upgrade(ServiceReport report, string host)
     {
         if (!report.HasProjects)
@@ -39,7 +40,7 @@ internal static class OlderReports
         return report;
     }
 
-    /// <summary>Nodes of 0.7.0 and 0.8.0 read these fields instead of the condition.</summary>
+    /// <summary>Sets the fields that nodes of 0.7.0 and 0.8.0 read instead of the condition.</summary>
     public static void AddOlderFields(InstancePart instance)
     {
         var verdict = ServiceJudge.Judge(instance.Condition);
@@ -49,7 +50,7 @@ internal static class OlderReports
         instance.IsUnhealthy = verdict.Trouble == ServiceTrouble.Unhealthy;
     }
 
-    /// <summary>Nodes before 0.7.0 have no report, and only count lines by stream and hour.</summary>
+    /// <summary>Builds a report for a node before 0.7.0, which only counts lines by stream and hour.</summary>
     /// <param name="since">The first hour that was requested.</param>
     /// <exception cref="JsonException">The counts are incomplete.</exception>
     public static ServiceReport ReadCounts(
@@ -79,11 +80,13 @@ internal static class OlderReports
         $"{Amount.Of(count, "node runs", "nodes run")} a release before 0.7.0, which reports only findings and an "
         + "average rate of lines.";
 
-    /// <summary>A node of 0.7.0 finds no service by its project or container, so it has to be asked for all.</summary>
+    /// <summary>Whether the node must be asked again for all services. A node of 0.7.0 cannot find a service by its
+    /// project or container.</summary>
     public static bool MayHaveMissed(ServiceReport report, ListServices wanted) =>
         !report.HasProjects && report.Services.Count == 0 && wanted.Name.Length > 0;
 
-    /// <summary>A node of 0.7.0 has one part for all projects. Only its containers can be told apart.</summary>
+    /// <summary>Splits the single part that a node of 0.7.0 reports for all projects. Only the containers can be
+    /// assigned to projects, not the lines.</summary>
     private static IEnumerable<ServicePart> SplitByProject(ServicePart part)
     {
         var projects = part.Containers.Where(container => !container.IsOneOff).ToLookup(container => container.Project);

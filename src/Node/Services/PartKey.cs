@@ -3,7 +3,8 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Services;
 
 /// <summary>Identifies the lines and containers that a node reports together.</summary>
-/// <param name="PodGroup">Keeps workloads apart whose lines have the same name; "" for none.</param>
+/// <param name="PodGroup">Separates workloads whose lines have the same service name. Empty if there is no pod
+/// group.</param>
 internal readonly record struct PartKey(string Project, string Name, string PodGroup = "", string Workload = "")
 {
     public static PartKey Read(ServicePart part) =>

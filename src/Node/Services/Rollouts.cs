@@ -6,10 +6,11 @@ namespace Weir.Node.Services;
 /// <summary>Merges the deploys of one service on many hosts. It is pure.</summary>
 internal static class Rollouts
 {
-    /// <summary>Between two hosts of one rollout. A canary can run for hours.</summary>
+    /// <summary>The longest pause between two hosts of one rollout. It is long because a canary can run for
+    /// hours.</summary>
     private const long PauseMsMax = TimeSpan.MillisecondsPerDay;
 
-    /// <returns>The newest first.</returns>
+    /// <returns>The rollouts, newest first.</returns>
     public static List<DeployRow> Merge(IEnumerable<(string Host, Deploy Deploy)> deploys)
     {
         var rollouts = new List<Rollout>();

@@ -4,19 +4,19 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Services;
 
-/// <param name="Services">Those in trouble first.</param>
+/// <param name="Services">The services, with those in trouble first.</param>
 /// <param name="More">The number of services beyond the limit.</param>
 /// <param name="Missing">The nodes that have not answered in full, and why.</param>
-/// <param name="Notes">How to read the list.</param>
+/// <param name="Notes">Notes for the user on how to interpret the list.</param>
 internal sealed record ServiceList(
     IReadOnlyList<ServiceRow> Services, int More, IReadOnlyList<string> Missing, IReadOnlyList<string> Notes)
 {
-    /// <summary>The list says nothing about other platforms. Null if the node does not send it.</summary>
+    /// <summary>The platforms that the list covers. Null from an older node.</summary>
     public IReadOnlyList<PlatformRow>? Platforms { get; init; }
 }
 
 /// <param name="CheckedCount">The number of nodes on which the platform has listed its instances.</param>
-/// <param name="UncheckedHosts">The nodes on which it has not answered.</param>
+/// <param name="UncheckedHosts">The nodes on which the platform did not answer.</param>
 internal sealed record PlatformRow(string Name, int CheckedCount, IReadOnlyList<string> UncheckedHosts)
 {
     public const string Kubernetes = "kubernetes";
@@ -27,55 +27,60 @@ internal sealed record PlatformRow(string Name, int CheckedCount, IReadOnlyList<
 /// <summary>A service on all hosts, or on one. A figure that is null is unknown.</summary>
 internal sealed record ServiceRow(string Name)
 {
-    /// <summary>"" for none. Like the other fields that can be null, not every node sends it.</summary>
+    /// <summary>The Compose project or namespace, or empty if there is none. Null from an older node, like the other
+    /// nullable fields.</summary>
     public string? Project { get; init; }
 
-    /// <summary>Its name, or PROJECT/NAME if another project has that name too.</summary>
+    /// <summary>The service's name, or PROJECT/NAME if another project has a service of that name.</summary>
     public string? Id { get; init; }
 
-    /// <summary><c>kubernetes</c> if its project is a namespace; otherwise null.</summary>
+    /// <summary><c>kubernetes</c> if <see cref="Project"/> is a namespace, otherwise null.</summary>
     public string? Platform { get; init; }
 
-    /// <summary>Null unless a node watches its workload, and that has replicas.</summary>
+    /// <summary>The desired number of replicas. Null unless a node watches the workload and the workload has
+    /// replicas.</summary>
     public long? WantedReplicas { get; init; }
 
     public long? ReadyReplicas { get; init; }
 
-    /// <summary>The terms of a search for its lines.</summary>
+    /// <summary>The search terms that select the service's lines.</summary>
     public IReadOnlyList<string>? Filter { get; init; }
 
-    /// <summary>A container with a generated name that has ended.</summary>
+    /// <summary>Whether the row is a container with a generated name that has exited.</summary>
     public bool IsFinishedRun { get; init; }
 
-    /// <summary>It is quiet, and its pods or containers no longer exist.</summary>
+    /// <summary>Whether the service is quiet and its pods or containers no longer exist.</summary>
     public bool IsGone { get; init; }
 
-    /// <summary>The newest first. Only those of the last hour, unless the service was requested.</summary>
+    /// <summary>The deploys, newest first. Limited to the last hour unless the service was requested by name.</summary>
     public IReadOnlyList<DeployRow>? Deploys { get; init; }
 
-    /// <summary>The newest first. Only if the service was requested.</summary>
+    /// <summary>Crashes, restarts and other events, newest first. Set only if the service was requested by
+    /// name.</summary>
     public IReadOnlyList<EventRow>? Events { get; init; }
 
-    /// <summary>Set if its last one-off run on a host has failed. That is no trouble.</summary>
+    /// <summary>The service's last one-off run on a host, if it failed. This does not count as trouble.</summary>
     public EventRow? FailedRun { get; init; }
 
-    /// <summary>The engine's word for its containers. Without any: logging, quiet or unknown.</summary>
+    /// <summary>The state of the service's containers, as the engine names it. Without containers: logging, quiet or
+    /// unknown.</summary>
     public string State { get; init; } = "";
 
     /// <summary>One of <see cref="TroubleWords"/>, or "".</summary>
     public string Trouble { get; init; } = "";
 
-    /// <summary>All its trouble began before Weir watched the platform, and raises no alert.</summary>
+    /// <summary>Whether all of the service's trouble began before Weir watched the platform. Such trouble raises no
+    /// alert.</summary>
     public bool IsTroubleInherited { get; init; }
 
-    /// <summary>Silences cover all its instances in trouble. Null if it has none.</summary>
+    /// <summary>Whether silences cover all instances that are in trouble. Null if no instance is.</summary>
     public bool? IsTroubleSilenced { get; init; }
 
     public int HostCount { get; init; }
 
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
-    /// <summary>Without one-off runs, unless it has no others.</summary>
+    /// <summary>The number of containers. One-off runs count only if the service has no other containers.</summary>
     public int ContainerCount { get; init; }
 
     public int RunningCount { get; init; }
@@ -86,30 +91,32 @@ internal sealed record ServiceRow(string Name)
 
     public double? BytesPerDay { get; init; }
 
-    /// <summary>Entries in the last hour.</summary>
+    /// <summary>The number of error entries in the last hour.</summary>
     public long? Errors { get; init; }
 
-    /// <summary>The count is a lower bound.</summary>
+    /// <summary>Whether <see cref="Errors"/> is only a lower bound.</summary>
     public bool HasMoreErrors { get; init; }
 
     public long? BacklogLines { get; init; }
 
-    /// <summary>The count is a lower bound.</summary>
+    /// <summary>Whether <see cref="BacklogLines"/> is only a lower bound.</summary>
     public bool HasMoreBacklog { get; init; }
 
     public double? LastLineAgeSeconds { get; init; }
 
-    /// <summary>In equal parts of the last hour, as is <see cref="ErrorTrend"/>.</summary>
+    /// <summary>Line counts in equal buckets of the last hour. <see cref="ErrorTrend"/> has the same buckets.</summary>
     public long[] LineTrend { get; init; } = [];
 
-    /// <summary>The first parts of <see cref="LineTrend"/> that are only lower bounds, as after a restart.</summary>
+    /// <summary>How many leading buckets of <see cref="LineTrend"/> are only lower bounds, as after a
+    /// restart.</summary>
     public int UnknownTrendParts { get; init; }
 
     public long[] ErrorTrend { get; init; } = [];
 
     public IReadOnlyList<ServiceFinding> Findings { get; init; } = [];
 
-    /// <summary>Only if one service was requested, as are its containers. Each is named after its host.</summary>
+    /// <summary>One row for each host, named after the host. Like <see cref="Containers"/>, it is set only if details
+    /// were requested.</summary>
     public IReadOnlyList<ServiceRow>? ByHost { get; init; }
 
     public IReadOnlyList<ContainerRow>? Containers { get; init; }
@@ -118,22 +125,22 @@ internal sealed record ServiceRow(string Name)
 
     public string GetId() => Id ?? Name;
 
-    /// <summary>Its name in a sentence. A workload always has its namespace.</summary>
+    /// <summary>Returns the service's name for messages. A workload's name always includes its namespace.</summary>
     public string GetTitle() => IsOfKubernetes ? $"{Project}/{Name}" : GetId();
 }
 
 /// <summary>A deploy on one host, or a rollout over several.</summary>
-/// <param name="FirstMs">On the first host, since the epoch.</param>
+/// <param name="FirstMs">The time of the deploy on the first host, in Unix milliseconds.</param>
 /// <param name="Change">Such as <c>changed from api:41 to api:42</c>.</param>
 internal sealed record DeployRow(
     long FirstMs, long LastMs, string FromImage, string ToImage, string Change, int HostCount,
     IReadOnlyList<string> Hosts);
 
 /// <param name="Kind">crash, out_of_memory, restart, failed_run or warning.</param>
-/// <param name="AtMs">Since the epoch.</param>
+/// <param name="AtMs">The time of the event, in Unix milliseconds.</param>
 internal sealed record EventRow(string Kind, long AtMs, string Host, string Instance, string ExitCode)
 {
-    /// <summary>A Kubernetes event. Only this kind has a reason, a message and a count.</summary>
+    /// <summary>The kind for a Kubernetes Warning event. Only this kind has a reason, a message and a count.</summary>
     public const string Warning = "warning";
 
     public string? Reason { get; init; }
@@ -144,19 +151,20 @@ internal sealed record EventRow(string Kind, long AtMs, string Host, string Inst
 }
 
 /// <summary>A finding of the host checks about a service.</summary>
-/// <param name="Service">By the labels of the engine, which the lines need not share.</param>
+/// <param name="Service">The service's name according to the engine's labels. Its lines may use another name.</param>
 internal sealed record ServiceFinding(
     string Check, string Host, string Service, string Project, string Summary, string Remedy, string Example,
     IReadOnlyList<string>? Commands = null, string? Severity = null)
 {
     public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Remedy);
 
-    /// <summary>Its project is a namespace, and it has no host.</summary>
+    /// <summary>Whether the finding is about a Kubernetes workload. Its project is then a namespace, and it has no
+    /// host.</summary>
     internal bool IsOfWorkload => FindingKind.IsOfWorkload(FindingKind.Find(Check, isCritical: true)?.Check);
 }
 
-/// <param name="ExitCode">Of its last exit; "" if that is unknown, as for the reason.</param>
-/// <param name="CpuSeconds">Since its start.</param>
+/// <param name="ExitCode">The code of the container's last exit. Empty if unknown, as is <c>ExitReason</c>.</param>
+/// <param name="CpuSeconds">The CPU time that the container has used since it started.</param>
 internal sealed record ContainerRow(
     string Name, string Host, string Image, string State, string Trouble, double? UptimeSeconds, long? Restarts,
     string ExitCode, string ExitReason, double? ExitAgeSeconds, double? CpuSeconds, long? MemoryBytes)
@@ -164,12 +172,13 @@ internal sealed record ContainerRow(
     /// <summary>A <see cref="ServiceVerdict.Word"/>.</summary>
     public string? Condition { get; init; }
 
-    /// <summary>A check ignores it: it was replaced, is a single run, or counts only if it is named.</summary>
+    /// <summary>Whether a check ignores the container, because it was replaced, is a one-off run, or counts only when
+    /// it is named.</summary>
     public bool IsOptional { get; init; }
 
     public string? StartError { get; init; }
 
-    /// <summary>Null stands for containers.</summary>
+    /// <summary>The platform's name. Null means the container engine.</summary>
     public string? Platform { get; init; }
 
     /// <summary>The platform's explanation of the condition.</summary>
@@ -179,18 +188,19 @@ internal sealed record ContainerRow(
 
     public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Remedy);
 
-    /// <summary>Set if it has exited, and Weir has no recent lines of it.</summary>
+    /// <summary>The <c>docker logs</c> command for a container that has exited and of which Weir has no recent lines.
+    /// Otherwise null.</summary>
     public string? LogsCommand { get; init; }
 
-    /// <summary>Such as <c>Deployment</c>, if the row stands for a whole workload. Its pods are further, optional
-    /// rows, whose host is their Kubernetes node.</summary>
+    /// <summary>The workload's kind, such as <c>Deployment</c>, if the row is a whole workload. Its pods have separate,
+    /// optional rows, whose host is their Kubernetes node.</summary>
     public string? WorkloadKind { get; init; }
 
     public int? ReadyReplicas { get; init; }
 
     public int? WantedReplicas { get; init; }
 
-    /// <summary>A check judges it only if it is named, as for a unit or a Job.</summary>
+    /// <summary>Whether a check includes the instance only when it is named, as for a systemd unit or a Job.</summary>
     public bool IsJudgedByName { get; init; }
 
     internal bool IsPod => Platform == PlatformRow.Kubernetes && WorkloadKind is null;

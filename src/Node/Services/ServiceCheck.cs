@@ -4,7 +4,7 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>A container that keeps a check from passing.</summary>
+/// <summary>A container with its service, as a check reports it: usually as a reason not to pass.</summary>
 internal sealed record Objection(ServiceRow Service, ContainerRow Container)
 {
     public bool IsUnit => IsOn(PlatformKind.Systemd);
@@ -13,14 +13,15 @@ internal sealed record Objection(ServiceRow Service, ContainerRow Container)
 }
 
 /// <summary>The verdict of <c>weir services --check</c>. It is pure.</summary>
-/// <param name="Judged">The number of containers that count.</param>
+/// <param name="Judged">The number of containers that the check evaluated.</param>
 /// <param name="IsPartial">The list is incomplete.</param>
 internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Doubts, int Judged, bool IsPartial)
 {
-    /// <summary>On purpose, while others run.</summary>
+    /// <summary>The containers that were stopped on purpose. If nothing else runs, they count as failures
+    /// instead.</summary>
     public List<Objection> Stopped { get; init; } = [];
 
-    /// <summary>They have ended with success, which passes the check.</summary>
+    /// <summary>The containers that exited successfully, which passes the check.</summary>
     public List<Objection> Finished { get; init; } = [];
 
     /// <summary>A node watches systemd, whose units count only if they are named.</summary>
@@ -28,7 +29,7 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
 
     public int Running { get; init; }
 
-    /// <summary>That of all judged instances, or that of containers if they differ.</summary>
+    /// <summary>The platform of all evaluated instances, or the container engine if they differ.</summary>
     public PlatformKind Platform { get; init; }
 
     public int ExitCode
@@ -40,7 +41,7 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
         }
     }
 
-    /// <param name="isNamed">The list is a selection.</param>
+    /// <param name="isNamed">Whether the list was requested for a specific name.</param>
     public static ServiceCheck Decide(ServiceList list, bool isNamed)
     {
         var all = list.Services

@@ -12,7 +12,7 @@ internal sealed class ServiceIndex
     private readonly Dictionary<string, string> _projectOfContainer = [];
     private readonly Dictionary<string, HashSet<string>> _projectsOfName = [];
 
-    /// <param name="origins">Of the lines. If a container has several, the last one counts.</param>
+    /// <param name="origins">The origins of the node's lines. If a container has several, the last one counts.</param>
     public ServiceIndex(List<ServiceOrigin> origins)
     {
         _byName = origins.ToLookup(origin => origin.Name);
@@ -31,7 +31,7 @@ internal sealed class ServiceIndex
 
     public bool HasLines(InstancePart instance) => _byName.Contains(GetName(instance));
 
-    /// <summary>Call it before asking for projects.</summary>
+    /// <summary>Records the projects of containers. Call it before <c>GetProject</c>.</summary>
     public void AddContainers(List<InstancePart> containers)
     {
         var composeProjects = containers.Select(container => container.Project).ToHashSet();
@@ -43,7 +43,7 @@ internal sealed class ServiceIndex
         }
     }
 
-    /// <summary>The lines of a run that was removed stay in its project.</summary>
+    /// <summary>Records the projects of one-off runs, so that the lines of a removed run stay in its project.</summary>
     public void AddRuns(List<ServiceEvent> events)
     {
         foreach (var run in events.Where(known => known.IsLastRun && known.Project.Length > 0))

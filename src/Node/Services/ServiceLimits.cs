@@ -5,25 +5,28 @@ namespace Weir.Node.Services;
 /// <summary>The periods and sizes of the list of services.</summary>
 internal static class ServiceLimits
 {
-    /// <summary>On one node: at most about 5 MB.</summary>
+    /// <summary>The maximum number of services that one node tracks, about 5 MB.</summary>
     public const int ServicesMax = 5000;
 
-    /// <summary>In the answer of one node, about 4 MB. A store has one for each pod of a StatefulSet.</summary>
+    /// <summary>The maximum number of parts in one node's answer, about 4 MB. A store has a part for each pod of a
+    /// StatefulSet.</summary>
     public const int PartsMax = 15_000;
 
-    /// <summary>The container labels of one node.</summary>
+    /// <summary>The maximum number of container labels that one node tracks.</summary>
     public const int ContainersMax = 2000;
 
-    /// <summary>In the answer of one node, the newest first.</summary>
+    /// <summary>The maximum number of deploys in one node's answer. The newest are kept.</summary>
     public const int DeploysMax = 2000;
 
-    /// <summary>Rows of an answer, with those in trouble first.</summary>
+    /// <summary>The maximum number of rows in a response. Services in trouble are kept first.</summary>
     public const int RowsMax = 5000;
 
-    /// <summary>The hosts and containers that a row names, and the nodes that an answer names as missing.</summary>
+    /// <summary>The maximum number of hosts or containers that a row names, and of nodes that a response names as
+    /// missing.</summary>
     public const int NamesMax = 100;
 
-    /// <summary>Half of the requests that a node can have in progress.</summary>
+    /// <summary>The maximum number of nodes that are asked concurrently: half of a node's limit on open
+    /// requests.</summary>
     public const int NodesAtOnceMax = 512;
 
     public const int TrendBuckets = PatternScan.TrendBuckets;
@@ -33,7 +36,7 @@ internal static class ServiceLimits
     /// <summary>A service without a container is listed for this long after its last line.</summary>
     public static readonly TimeSpan ListedFor = TimeSpan.FromDays(1);
 
-    /// <summary>For the scan of a store or a backlog. The node's other requests wait meanwhile.</summary>
+    /// <summary>The time limit for scanning a store or a backlog. The node's other requests wait meanwhile.</summary>
     public static readonly TimeSpan ScanTimeMax = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the list waits for the answers of up to 2,000 nodes, and again for each 2,000 more.</summary>

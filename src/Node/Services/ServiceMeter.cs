@@ -7,14 +7,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Services;
 
-/// <summary>Adds up the stream counts of committed fragments by service. It reads no line and has no timer. Any thread.
-/// </summary>
+/// <summary>Adds up the stream counts of committed fragments by service. It decodes no lines and needs no timer.
+/// Thread-safe.</summary>
 internal sealed class ServiceMeter(TimeProvider time)
 {
     private const int CachedStreamsMax = 10_000;
 
-    /// <summary>Lines without a project label are counted by container, which tells their project. Containers come and
-    /// go, so that ends at this number.</summary>
+    /// <summary>The maximum number of containers with their own counts. Lines without a project label are counted by
+    /// container, which identifies their project. Containers come and go, so this needs a limit.</summary>
     private const int CountedContainersMax = 500;
 
     /// <summary>The rate of lines covers up to five minutes.</summary>
@@ -25,7 +25,7 @@ internal sealed class ServiceMeter(TimeProvider time)
     /// <summary>After this, a small fragment from the beginning of a file means that the file is new.</summary>
     private static readonly TimeSpan DiscoveryTime = TimeSpan.FromSeconds(15);
 
-    /// <summary>For this long after a start, old lines are history, which says nothing about a rate.</summary>
+    /// <summary>For this long after a start, old lines count as catching up, and are excluded from the rates.</summary>
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
@@ -38,7 +38,7 @@ internal sealed class ServiceMeter(TimeProvider time)
     private int _containers;
     private int _countedContainers;
 
-    /// <summary>Services were forgotten within the last hour, because there are too many.</summary>
+    /// <summary>Whether services were evicted in the last hour because there are too many.</summary>
     public bool IsIncomplete
     {
         get
@@ -51,7 +51,7 @@ internal sealed class ServiceMeter(TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(_startedAt);
 
-    /// <summary>Runs on the committer's loop.</summary>
+    /// <summary>Counts a committed fragment. Runs on the committer's loop.</summary>
     public void Add(Fragment fragment)
     {
         var counts = fragment.Streams;
@@ -81,8 +81,10 @@ internal sealed class ServiceMeter(TimeProvider time)
         }
     }
 
-    /// <summary>Lists the service of a stream from before the start, so that a restart hides no silent one.</summary>
-    /// <param name="entries">All that the spool has counted of the stream, also since the start.</param>
+    /// <summary>Registers a stream from before the node's start, so that a service that has been silent since is still
+    /// listed.</summary>
+    /// <param name="entries">All entries that the spool has counted for the stream, including those since the
+    /// start.</param>
     public void AddEarlier(string destination, string tenant, LabelSet labels, long entries)
     {
         lock (_gate)
@@ -92,8 +94,8 @@ internal sealed class ServiceMeter(TimeProvider time)
         }
     }
 
-    /// <param name="isWanted">Gets a destination and a tenant.</param>
-    /// <returns>One for each container of a service, with the busiest services last.</returns>
+    /// <param name="isWanted">Selects streams by their destination and tenant.</param>
+    /// <returns>One origin for each container of each service, with the busiest services last.</returns>
     public List<ServiceOrigin> ListOrigins(Func<string, string, bool> isWanted)
     {
         lock (_gate)
@@ -148,11 +150,11 @@ internal sealed class ServiceMeter(TimeProvider time)
         if (volumes.Exists(volume => volume.HasLevels))
             part.Errors.Add(ServiceRows.AddUp(volumes.Select(volume => volume.Errors.Read(now))));
         var newest = volumes.Max(volume => volume.Newest);
-        // Its errors from before the start were not counted.
+        // The service's errors from before the node's start were not counted.
         part.HasMoreErrors = part.Errors.Count > 0 && now < ServiceLimits.TrendPeriod
             && volumes.Exists(volume => volume.EarlierEntries > 0);
         if (newest == 0) return part;
-        // A timestamp in the future must not hide a silence.
+        // A timestamp in the future must not hide that the service has stopped logging.
         var silence = now - volumes.Max(volume => volume.SeenAt);
         var age = time.GetUtcNow() - UnixNanoseconds.ToTime(newest);
         part.LastLineAgeMs = (long)Math.Max(silence.TotalMilliseconds, age.TotalMilliseconds);
@@ -209,7 +211,7 @@ internal sealed class ServiceMeter(TimeProvider time)
 
     private readonly record struct Key(string Destination, string Tenant, ServiceOrigin Origin)
     {
-        /// <summary>It counts one of possibly several containers of a service.</summary>
+        /// <summary>Whether the key counts a single container of a service that may have several.</summary>
         public bool IsOfContainer => Origin.Container.Length > 0 && Origin.Container != Origin.Name;
     }
 
@@ -225,13 +227,14 @@ internal sealed class ServiceMeter(TimeProvider time)
 
         public HashSet<string> Containers { get; } = [];
 
-        /// <summary>A label has the level of its lines. Otherwise only a store can count its errors.</summary>
+        /// <summary>Whether the service's streams have a level label. Otherwise only a store can count its
+        /// errors.</summary>
         public bool HasLevels { get; set; }
 
         /// <summary>The latest timestamp, in Unix nanoseconds; 0 if no line was read since the start.</summary>
         public long Newest { get; set; }
 
-        /// <summary>Positive if the spool has counted lines of it before the start.</summary>
+        /// <summary>Positive if the spool counted lines of this service before the node's start.</summary>
         public long EarlierEntries { get; set; }
 
         public TimeSpan SeenAt { get; set; }

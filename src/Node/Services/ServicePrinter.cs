@@ -40,7 +40,8 @@ internal sealed class ServicePrinter(Screen screen)
         foreach (var name in services.Select(service => service.Name).Distinct()) screen.WriteLine(name);
     }
 
-    /// <param name="wanted">The NAME of the command. A project gets a list, and anything else gets details.</param>
+    /// <param name="wanted">The command's NAME argument. A project is printed as a list, and anything else in
+    /// detail.</param>
     public void Print(ServiceList list, string wanted)
     {
         if (wanted.Length == 0 || list.Services.All(service => service.Project == wanted && service.Name != wanted))
@@ -182,11 +183,12 @@ internal sealed class ServicePrinter(Screen screen)
 
     private void PrintTable(string subject, IReadOnlyList<ServiceRow> rows)
     {
-        // A terminal hides empty columns, and gets the trouble as a sentence.
+        // On a terminal, empty columns are hidden, and trouble is printed as a sentence below the table.
         var isTerminal = screen.Width is not null;
         var hidesHosts = isTerminal
             && (subject == "host" || rows.SelectMany(row => row.Hosts).Distinct().Count() == 1);
-        // Scripts rely on the piped columns, so there the name has the project if it needs it.
+        // Scripts rely on the columns, so piped output has no project column. An ambiguous name includes its project
+        // instead.
         var showsProjects = isTerminal && subject != "host" && rows.Any(row => row.Project?.Length > 0);
         var scope = rows.All(row => row.IsOfKubernetes || string.IsNullOrEmpty(row.Project)) ? "namespace" : "project";
         Column[] columns =
@@ -223,7 +225,8 @@ internal sealed class ServicePrinter(Screen screen)
             Tone.Warning);
     }
 
-    /// <summary>Scripts rely on the piped words, so only a terminal gets the exit of a failed run.</summary>
+    /// <summary>Creates the state cell. Scripts rely on its words, so only a terminal shows the exit code of a failed
+    /// run.</summary>
     private Cell CreateStateCell(ServiceRow row)
     {
         if (row.Trouble.Length > 0) return new Cell(FormatState(row), Tone.Bad);

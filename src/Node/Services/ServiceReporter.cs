@@ -28,7 +28,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     /// <summary>Null without a store.</summary>
     public StoreCoverage? Coverage { get; init; }
 
-    /// <summary>Call it before the delivery starts.</summary>
+    /// <summary>Connects the meter to delivery and registers the request handler. Call it before delivery
+    /// starts.</summary>
     public void AddTo(Operations.NodeService node)
     {
         delivery.Stored += _meter.Add;
@@ -88,7 +89,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
             IsWanted(wanted, destinations.GetValueOrDefault(destination)?.TenantOf(tenant) ?? tenant);
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Lists the origins of the lines of all tenants. Thread-safe.</summary>
     public List<ServiceOrigin> ListOrigins() => _meter.ListOrigins((_, _) => true);
 
     public static bool IsWanted(ListServices wanted, string tenant) =>
@@ -150,7 +151,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
         async Task<List<InstancePart>?> ListAsync(IServicePlatform platform)
         {
-            // A check asks in this way, and must not judge the state before a deploy.
+            // This is the request of a check, which must not judge a cached state from before a deploy.
             if (wanted.OnlyNames && wanted.Name.Length > 0)
             {
                 var isCurrent = await platform.CatchUpAsync(wanted.Name);
@@ -206,9 +207,9 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
     private void AddErrors(Parts parts, List<TenantService> stored, ListServices wanted, StoreFeed? feed)
     {
-        // A store that no longer gets all lines must give no all-clear.
+        // A store that no longer gets all lines must not report zero errors.
         if (feed is { IsIdle: true } or { IsBypassed: true }) return;
-        // Where the pod is metadata, only the scan has seen it.
+        // If the pod is in structured metadata instead of a label, only the scan has seen it.
         var ofPods = _scans.Errors.Counts.Keys.Where(key => key.Origin.IsOfKubernetes && IsWanted(wanted, key.Tenant));
         foreach (var sources in stored.Union(ofPods).GroupBy(service => parts.GetKey(service.Origin)))
         {

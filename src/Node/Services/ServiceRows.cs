@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Services;
 
-/// <summary>The answer of one node. It takes over the report, and brings it into the current form.</summary>
+/// <summary>The answer of one node. The constructor upgrades the report to the current form, in place.</summary>
 internal sealed record NodeServices(string Host, ServiceReport Report)
 {
     public ServiceReport Report { get; } = OlderReports.Upgrade(Report, Host);
@@ -22,8 +22,8 @@ internal static class ServiceRows
     /// <summary>Limits each number from another node, so that no sum overflows.</summary>
     private const long NumberMax = 1L << 40;
 
-    /// <param name="wanted">See <see cref="NameMatch"/>; "" for all.</param>
-    /// <returns>Those in trouble first, then those with errors, then those with a backlog.</returns>
+    /// <param name="wanted">The requested name, or empty for all services. See <see cref="NameMatch"/>.</param>
+    /// <returns>The rows: services in trouble first, then those with errors, then those with a backlog.</returns>
     public static List<ServiceRow> Merge(
         IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails, string wanted = "",
         bool isCheck = false, TroubleSilences? silences = null)
@@ -36,7 +36,7 @@ internal static class ServiceRows
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
         var candidates = withContainers.Count > 0 ? withContainers : shares;
         var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
-        // The other pods of a task are no evidence for a run that is gone.
+        // If a check names a task run whose pod is gone, the task's other pods must not be judged in its place.
         if (isCheck && best == NameMatch.TaskRun) shares.RemoveAll(share => share.IsOfCluster);
         // Log files with the label job=nginx must not hide that nginx.service has failed.
         var hasOnlyLines = !shares.Exists(share =>
@@ -95,12 +95,13 @@ internal static class ServiceRows
         return shares.ConvertAll(new WorkloadIndex(shares).Join);
     }
 
-    /// <summary>A Job has a row only if it is named, or has lines or trouble.</summary>
+    /// <summary>Whether the share is a Job without trouble or findings. Such a Job gets a row only if it is named or
+    /// has lines.</summary>
     private static bool IsQuietJob(Share share) => share.IsOfCluster && share.Findings.Length == 0
         && share.Part.Containers.All(job => job.IsJudgedByName && ServiceJudge.GetTrouble(job) == ServiceTrouble.None);
 
-    /// <summary>Lines without a project or a container, as in a writer's store, join the only row of their name.
-    /// </summary>
+    /// <summary>Groups services of the same name by project. Shares with neither a project nor a container, as in a
+    /// writer's store, join the project if there is only one.</summary>
     private static ILookup<string, Share> GroupByProject(List<Share> namesakes)
     {
         var projects = namesakes.Where(share => share.Part.Project.Length > 0 || share.Part.Containers.Count > 0)
@@ -129,7 +130,8 @@ internal static class ServiceRows
         return hasNamesake ? [service, .. CreateProjectTerms(row, shares)] : [service];
     }
 
-    /// <returns>What selects the lines of its project; nothing if no label does.</returns>
+    /// <returns>The search terms that select the lines of the row's project. Empty if no label identifies
+    /// them.</returns>
     private static string[] CreateProjectTerms(ServiceRow row, List<Share> shares)
     {
         var label = ServiceOrigin.ProjectLabels.Intersect(shares.Select(share => share.Part.ProjectLabel))
@@ -137,7 +139,7 @@ internal static class ServiceRows
         if (label is not null) return [FilterTerms.Create(label, row.Project ?? "")];
         var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
         if (labels.Count == 1) return [FilterTerms.Create("container", labels[0])];
-        // Not every node knows service=/NAME, while this term excludes nothing on those that do not.
+        // Older nodes do not understand service=/NAME. This term is safe there, because it excludes nothing on them.
         var hasOnlyLines = row.ContainerNames.Count == 0 && shares.TrueForAll(share => share.Node.Report.HasProjects);
         if (hasOnlyLines && row.Project == "") return [$"service!~{LogFilter.Quote($".+/{Regex.Escape(row.Name)}")}"];
         var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);
@@ -152,7 +154,7 @@ internal static class ServiceRows
             .ThenBy(row => row.Name, StringComparer.Ordinal).ThenBy(row => row.Project, StringComparer.Ordinal),
     ];
 
-    /// <summary>Any other word comes last.</summary>
+    /// <summary>Returns the word's position in the order. A word that is not in it ranks last.</summary>
     private static uint Rank(string[] order, string word) => unchecked((uint)Array.IndexOf(order, word));
 
     private static bool Concerns(ServiceFinding finding, ServicePart part) => part.Containers.Count == 0
@@ -226,8 +228,8 @@ internal static class ServiceRows
         return AddErrors(shares, LineFigures.Complete(row, parts));
     }
 
-    /// <summary>A writer's store can have the same lines as the copies on the hosts, so the larger count is used.
-    /// </summary>
+    /// <summary>Adds the error counts to a row. A writer's store can have the same lines as the hosts' copies, so the
+    /// larger count is used.</summary>
     private static ServiceRow AddErrors(List<Share> shares, ServiceRow row)
     {
         var counted = shares.FindAll(share => share.Part.Errors.Count > 0);

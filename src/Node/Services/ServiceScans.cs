@@ -27,10 +27,10 @@ internal sealed record ScanResult<T>(Dictionary<TenantService, T> Counts, bool I
 /// <summary>Counts each service's errors in the store and its lines in the spool. One caller at a time.</summary>
 internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore? store, TimeProvider time)
 {
-    /// <summary>A result is reused for this multiple of the time that it took, however many people look.</summary>
+    /// <summary>A result is cached for this many times the duration of its scan, however many clients ask.</summary>
     private const int RestFactor = 10;
 
-    /// <summary>Younger lines are in transit, which is no backlog.</summary>
+    /// <summary>Younger lines are still in transit, and do not count as a backlog.</summary>
     private static readonly TimeSpan BacklogAgeMin = TimeSpan.FromSeconds(5);
 
     private long _scannedAt;
@@ -40,7 +40,7 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
 
     public ScanResult<long> Backlog { get; private set; } = new([], IsComplete: true);
 
-    /// <summary>The last <see cref="ListStored"/> has left out services.</summary>
+    /// <summary>Whether the last call of <see cref="ListStored"/> omitted services.</summary>
     public bool HasMoreStored { get; private set; }
 
     public List<TenantService> ListStored()
@@ -76,7 +76,8 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
         }
     }
 
-    /// <summary>Groups them as <c>weir errors</c> does, so that both have the same counts.</summary>
+    /// <summary>Counts the errors of the last hour. It groups them as <c>weir errors</c> does, so that both show the
+    /// same counts.</summary>
     private async Task<ScanResult<long[]>> CountErrorsAsync(CancellationToken late)
     {
         if (store is null) return Errors;
@@ -84,7 +85,7 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
         var from = UnixNanoseconds.Of(now - ServiceLimits.TrendPeriod);
         var query = new LineQuery(LogFilter.All, from, UnixNanoseconds.Of(now)) { ErrorDetail = ErrorDetail.Times };
         var groupings = new Dictionary<ServiceOrigin, ErrorGrouping>();
-        // On a thread of its own: those of the pool are for delivery.
+        // Use a dedicated thread, so that the thread pool stays free for delivery.
         var isComplete = await TryCompleteAsync(Task.Factory.StartNew(
             () => new StoreSearch(store, new LabelSets()).VisitErrors(query, Add, late), late,
             TaskCreationOptions.LongRunning, TaskScheduler.Default));

@@ -3,7 +3,7 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Services;
 
-/// <summary>What the NAME of <c>weir services</c> is for a service. The first kind that has a match wins.</summary>
+/// <summary>How the NAME argument of <c>weir services</c> matches a service. Earlier values take precedence.</summary>
 internal enum NameMatch : byte { Service, ProjectAndService, Project, Container, Alias, TaskRun, None }
 
 internal static class ServiceSelection
@@ -19,7 +19,8 @@ internal static class ServiceSelection
             .Append(hasLabel ? NameMatch.Container : MatchPods(wanted, part)).Min();
     }
 
-    /// <summary>The names of Compose also work if the lines are labelled otherwise.</summary>
+    /// <summary>Matches a name against a container, so that Compose's names work even if the lines have other
+    /// labels.</summary>
     public static NameMatch Match(string wanted, InstancePart container)
     {
         if ($"{container.Project}/{container.Owner}" == wanted) return NameMatch.ProjectAndService;
@@ -28,32 +29,34 @@ internal static class ServiceSelection
         return container.Aliases.Contains(wanted) ? NameMatch.Alias : NameMatch.None;
     }
 
-    /// <summary>Whether the name selects its service, and not only its whole project.</summary>
+    /// <summary>Whether the name selects the instance's own service, rather than its whole project.</summary>
     public static bool IsNamed(string wanted, InstancePart instance) =>
         instance.Owner == wanted || Match(wanted, instance) is not (NameMatch.None or NameMatch.Project);
 
-    /// <summary>A check of a name that is both a service and a project covers both.</summary>
+    /// <summary>Whether the name is the part's service or its project. A check of a name that is both covers
+    /// both.</summary>
     public static bool IsServiceOrProject(string wanted, ServicePart part) =>
         part.Containers.Any(instance => part.Project == wanted || instance.Project == wanted
             || (instance.Owner == wanted && !instance.IsJudgedByName));
 
-    /// <summary>Whether that is its name in any project.</summary>
+    /// <summary>Whether the requested name, with or without a PROJECT/ prefix, is the service's name.</summary>
     public static bool HasName(string wanted, string service) =>
         service == wanted || service == wanted.Split('/', 2)[^1];
 
-    /// <summary>A node does not know what the others have, so it reports all matches, and their namesakes.</summary>
+    /// <summary>Selects the parts that a node reports for a name: all matches, and all services of the same names. The
+    /// node cannot pick the best match, because it does not know the other nodes' services.</summary>
     public static List<ServicePart> SelectCandidates(string wanted, ICollection<ServicePart> parts)
     {
         if (wanted.Length == 0) return [.. parts];
         var names = parts.Where(part => Match(wanted, part) != NameMatch.None).Select(part => part.Name).ToHashSet();
         return [.. parts.Where(part => names.Contains(part.Name) || HasName(wanted, part.Name) || MayJoin(part))];
 
-        // Only the asker sees which lines of a namespace belong to which of its workloads.
+        // Only the merging node can tell which lines of a namespace belong to which workload.
         bool MayJoin(ServicePart part) => part.ProjectLabel == PodLabels.Namespace
             && (!wanted.Contains('/') || wanted.StartsWith($"{part.Project}/", StringComparison.Ordinal));
     }
 
-    /// <summary>The name of a group's only pod, or of one run of a task, selects it too.</summary>
+    /// <summary>Matches the name of a pod group's only pod, or of one run of a task.</summary>
     private static NameMatch MatchPods(string wanted, ServicePart part)
     {
         if (part.PodGroups.Count == 0 || wanted.Length == 0) return NameMatch.None;

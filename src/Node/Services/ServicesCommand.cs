@@ -5,7 +5,7 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Services;
 
-/// <summary><c>weir services</c>: <c>docker compose ps</c> for the whole fleet.</summary>
+/// <summary><c>weir services</c> lists the services of the whole fleet, much like <c>docker compose ps</c>.</summary>
 internal sealed class ServicesCommand
 {
     private readonly Argument<string?> _name = new("NAME")
@@ -73,7 +73,7 @@ internal sealed class ServicesCommand
         else if (check is not null) CheckRun.Print(check, client.Screen);
         else if (!isUnknown) printer.Print(list, name);
 
-        // --watch clears the terminal, and with it anything on stderr.
+        // On a terminal the notes go to stdout, because --watch would erase anything on stderr.
         var notes = client.Screen.Width is null ? client.Screen with { Output = client.Errors } : client.Screen;
         var scope = tenant.Length > 0 ? $" of tenant {tenant}" : "";
         if (isUnknown) notes.WriteWrapped($"weir: no service{scope} is named {name}: {Suggest(name, client.Screen)}");
@@ -100,7 +100,8 @@ internal sealed class ServicesCommand
         return isValid ? null : $"--wait {text}: expected a duration such as 60s or 2m";
     }
 
-    /// <summary><c>weir errors</c> prints the tenant before a service.</summary>
+    /// <summary>Returns the hint for an unknown name. It also tries TENANT/SERVICE, because <c>weir errors</c> prints
+    /// services in that form.</summary>
     private static string Suggest(string name, Screen screen)
     {
         var hint = $"{screen.Suggest("weir services")} lists them";

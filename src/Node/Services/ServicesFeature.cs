@@ -13,7 +13,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>The state of every service of the fleet, computed on request.</summary>
+/// <summary>Registers the command and the API for the state of the fleet's services, which is computed on
+/// request.</summary>
 /// <param name="getAlerts">Returns null in a trial.</param>
 internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
 {

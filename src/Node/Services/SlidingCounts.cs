@@ -1,15 +1,16 @@
 namespace Weir.Node.Services;
 
-/// <summary>Counts in the equal parts of a period that ends now. Times count from any start, and never go back. Not
-/// thread-safe.</summary>
+/// <summary>Counts in equal buckets of a sliding window that ends now. Times are measured from any fixed start, and
+/// must not decrease. Not thread-safe.</summary>
 internal sealed class SlidingCounts(TimeSpan period)
 {
     private const int Buckets = ServiceLimits.TrendBuckets;
 
-    /// <summary>A few lines in the first seconds are no rate.</summary>
+    /// <summary>The shortest time that a rate is averaged over, so that a few lines in the first seconds do not inflate
+    /// it.</summary>
     private const double SecondsMin = 10;
 
-    private long[] _counts = []; // from its first count to its last, so a short-lived service has one or two
+    private long[] _counts = []; // only the used range of buckets, to keep short-lived services small
     private long _newest;
 
     private TimeSpan Step => period / Buckets;
@@ -25,7 +26,7 @@ internal sealed class SlidingCounts(TimeSpan period)
         _counts[^1] += count;
     }
 
-    /// <returns>The oldest first.</returns>
+    /// <returns>The count of each bucket, oldest first.</returns>
     public long[] Read(TimeSpan now)
     {
         var counts = new long[Buckets];

@@ -8,20 +8,22 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Services;
 
 /// <summary>Counts the stored lines of the last day by service, because a restart resets the
-/// <see cref="ServiceMeter"/>. It reads the summaries of blocks, and only the lines of the head. One caller at a time.
-/// </summary>
+/// <see cref="ServiceMeter"/>. It reads the summaries of sealed blocks, and decodes lines only in the store's head. Not
+/// thread-safe.</summary>
 internal sealed class StoredVolumes(LogStore store, TimeProvider time)
 {
-    /// <summary>A result is reused for this multiple of the time that it took, so scans use 2% of a core at most.
-    /// </summary>
+    /// <summary>A result is cached for this many times the duration of its scan, so scans use at most 2% of a
+    /// core.</summary>
     private const int RestFactor = 50;
 
-    /// <summary>A request waits for the scan of so many parts. A larger store is scanned in the background.</summary>
+    /// <summary>A request waits for the scan of a store with at most this many parts. A larger store is scanned in the
+    /// background.</summary>
     private const int AwaitedPartsMax = 32;
 
     private const int CachedStreamsMax = 10_000;
 
-    /// <summary>For a larger store, if there is no result to show.</summary>
+    /// <summary>How long a request waits for the scan of a larger store if there is no earlier result to
+    /// show.</summary>
     private static readonly TimeSpan FirstWaitMax = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A result that was due for renewal this long ago is no longer shown.</summary>
@@ -39,7 +41,7 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
         var from = Math.Max(UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.ListedFor), store.GetKeptFrom());
         var parts = store.List(null, from, now + 1);
         var hasResult = Overdue < OverdueMax;
-        // On a thread of its own: those of the pool are for delivery.
+        // Use a dedicated thread, so that the thread pool stays free for delivery.
         _scanning = Task.Factory.StartNew(
             () => Run(parts, from, now), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
@@ -49,7 +51,7 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <returns>Null if the store has no line of them, or has not been scanned yet.</returns>
+    /// <returns>Null if the store has no lines of these services, or if there is no recent scan.</returns>
     public StoredVolume? Read(IEnumerable<TenantService> services)
     {
         var scan = _last;
@@ -94,7 +96,7 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
         _last = scan;
     }
 
-    /// <summary>Times are ns since the epoch.</summary>
+    /// <summary>The counts of one service. Times are in Unix nanoseconds.</summary>
     private sealed class Tally
     {
         public long[] Lines { get; } = new long[ServiceLimits.TrendBuckets];
@@ -106,7 +108,8 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
         public long Last { get; set; } = long.MinValue;
     }
 
-    /// <summary>The counts of one period, which includes both ends. It does not change after it has ended.</summary>
+    /// <summary>The counts for one period, whose ends are both inclusive. They do not change after the scan has
+    /// finished.</summary>
     private sealed class Scan(long from, long to)
     {
         public static readonly long Step =

@@ -5,8 +5,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>Decides whether silences cover a trouble that has no finding yet, by the labels that its finding would
-/// have. It is pure.</summary>
+/// <summary>Decides whether silences cover a service's trouble before it has become a finding, using the labels that
+/// the finding would have. Pure.</summary>
 /// <param name="now">Milliseconds since the epoch.</param>
 internal sealed class TroubleSilences(IReadOnlyList<SilenceRecord> silences, long now)
 {

@@ -11,7 +11,8 @@ internal sealed class WorkloadIndex
 {
     private readonly HashSet<ServiceKey> _workloads = [];
 
-    /// <summary>The row of each workload that has another name, as the pod of a task has.</summary>
+    /// <summary>The name of the row for each workload that is listed under another name, such as the pod of a
+    /// task.</summary>
     private readonly Dictionary<ServiceKey, string> _rows = [];
 
     // The value is the workload's name, or null if several workloads have the key.
@@ -37,8 +38,8 @@ internal sealed class WorkloadIndex
         }
     }
 
-    /// <param name="shares">Those of one row, all of Kubernetes.</param>
-    /// <returns>The search terms for the lines of all its pods and their containers.</returns>
+    /// <param name="shares">The shares of one row. All must be from Kubernetes.</param>
+    /// <returns>The search terms for the lines of all the row's pods and their containers.</returns>
     public static string[] CreateFilter(ServiceKey row, List<Share> shares)
     {
         var space = FilterTerms.Create(PodLabels.Namespace, row.Scope);
@@ -81,7 +82,8 @@ internal sealed class WorkloadIndex
         {
             if (_workloads.Contains(key)) return key.Name;
             if (_byAlias.TryGetValue(key, out var aliased)) return aliased;
-            // If the pod is metadata and nothing watches, only the errors of a stream show its workload.
+            // If the pod is structured metadata and no node watches the cluster, only a stream's errors reveal its
+            // workload.
             return _byLineName.GetValueOrDefault(key);
         }
 

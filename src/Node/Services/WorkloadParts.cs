@@ -8,10 +8,11 @@ namespace Weir.Node.Services;
 /// a request names. It is pure.</summary>
 internal static class WorkloadParts
 {
-    /// <summary>The name of a container, such as <c>app</c>, can select every workload.</summary>
+    /// <summary>The maximum number of workloads that are reported with pods and events. A container name such as
+    /// <c>app</c> can select every workload.</summary>
     private const int DetailedMax = 20;
 
-    /// <summary>Of one workload, with those in trouble first.</summary>
+    /// <summary>The maximum number of pods for one workload. Pods in trouble are kept first.</summary>
     private const int PodsMax = 1000;
 
     public static bool IsWorkload(InstancePart instance) => instance.WorkloadKind.Length > 0;
@@ -49,8 +50,8 @@ internal static class WorkloadParts
         return [.. parts.Values];
     }
 
-    /// <summary>The pods of one task or CI runner have no owner, so each is a workload. They share only a row, which
-    /// leaves their findings apart.</summary>
+    /// <summary>Groups instances by their row in the list. The pods of one task or CI runner have no owner, so each is
+    /// a workload with its own findings, but they share a row.</summary>
     private static ILookup<ServiceKey, InstancePart> GroupByRow(List<InstancePart> instances, string wanted)
     {
         var workloads = instances.Select(GetOwner).ToHashSet();
@@ -73,7 +74,7 @@ internal static class WorkloadParts
         static ServiceKey GetOwner(InstancePart instance) => new(instance.Project, instance.Owner);
     }
 
-    /// <summary>Only the list of errors needs the pods of a rollout.</summary>
+    /// <summary>Copies a rollout without its pods, which only the list of errors needs.</summary>
     private static Deploy RemovePods(Deploy deploy) =>
         new() { At = deploy.At, From = deploy.From, To = deploy.To, IsRollout = true };
 }
