@@ -10,8 +10,8 @@ namespace Weir.Node.Features;
 
 /// <summary>The services that a node provides to the components of all features.</summary>
 /// <param name="Open">Creates the client for a destination's endpoint. If null, the normal push client is used.</param>
-/// <param name="Writers">The writers that push on behalf of all nodes of a cluster, or null if this node uses
-/// none.</param>
+/// <param name="Writers">This node's writer role, which pushes on behalf of all nodes of a cluster. Null if the node
+/// has no such role.</param>
 /// <param name="IsUndefined">Returns whether no live writer has endpoints for a destination. Null on a standalone
 /// node.</param>
 /// <param name="Sharing">Divides the work of clustered components among nodes. If null, this node does all of
