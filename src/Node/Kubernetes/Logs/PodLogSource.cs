@@ -19,7 +19,7 @@ internal sealed class PodLogSource(
     private readonly Lock _reporting = new();
     private volatile PodTails? _tails;
 
-    /// <summary>A <see cref="Docker.TailStatus"/> for each container.</summary>
+    /// <summary>A <see cref="ContainerLogs.TailStatus"/> for each container.</summary>
     public override object? Status => _tails?.Status;
 
     public SourceProgress ReadProgress() => _tails?.ReadProgress() ?? SourceProgress.None;

@@ -23,7 +23,7 @@ internal sealed class PodLogsSource(
     private volatile IReadOnlyDictionary<string, PodTarget> _targets = None;
     private volatile PodTails? _tails;
 
-    /// <summary>A <see cref="Docker.TailStatus"/> for each container.</summary>
+    /// <summary>A <see cref="ContainerLogs.TailStatus"/> for each container.</summary>
     public override object? Status => _tails?.Status;
 
     public SourceProgress ReadProgress() => _tails?.ReadProgress() ?? SourceProgress.None;
