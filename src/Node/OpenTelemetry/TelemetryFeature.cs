@@ -13,7 +13,7 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.OpenTelemetry;
 
-/// <summary>The components of OpenTelemetry.</summary>
+/// <summary>Registers the <c>otelcol.*</c> components.</summary>
 internal sealed class TelemetryFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -16,17 +16,20 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.OpenTelemetry.Sampling;
 
-/// <summary><c>otelcol.processor.tail_sampling</c>: spans wait in the spool until their trace is decided. Memory has
-/// only what the policies ask of each trace.</summary>
-/// <remarks>It is a destination, to which spans are sent, and a source, which sends on those that are kept. So a sender
-/// gets its answer at once, and nothing is lost by a kill. The receiver stays the same over reloads.</remarks>
+/// <summary>Runs <c>otelcol.processor.tail_sampling</c>. Spans wait in the spool until their trace is decided, and
+/// memory holds only the facts that the policies need about each trace.</summary>
+/// <remarks>It is both a destination, which stores the incoming spans, and a source, which forwards the sampled ones.
+/// So a sender gets its response at once, and a kill loses nothing. The exported receiver stays the same across
+/// reloads.</remarks>
 /// <seealso href="docs/decisions/0059-tail-sampling.md"/>
 internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryReceiver
 {
-    /// <summary>Part of the spool that undecided spans may take. What is kept of them needs room too.</summary>
+    /// <summary>The divisor that limits undecided spans to half of the spool, because the sampled spans need room
+    /// too.</summary>
     private const int SpoolShare = 2;
 
-    /// <summary>What is decided at once. Each time waits for a commit of the spool.</summary>
+    /// <summary>The most bytes of spans that are decided in one push. Each push waits for a commit of the
+    /// spool.</summary>
     private const int PushBytes = 8 * 1024 * 1024;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
@@ -78,7 +81,7 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
             await _delivery.ApplyAsync(_store, new DestinationSettings
             {
                 IsLocal = true,
-                // Undecided spans go on waiting after the next start.
+                // Undecided spans stay in the spool, and are decided after the next start.
                 DrainTimeout = TimeSpan.FromSeconds(2),
                 Endpoints =
                 [
@@ -95,7 +98,7 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         Host.Export(new TelemetryExports { Input = this });
     }
 
-    /// <summary>Takes note of the spans that wait since before this start.</summary>
+    /// <summary>Adds the spans that were left in the spool by the previous run to the trace table.</summary>
     private async ValueTask RecallAsync(SamplingPlan plan, CancellationToken cancel)
     {
         try
@@ -108,11 +111,12 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         }
         catch (IOException)
         {
-            // The lane reads them again, and shows the trouble. Their traces are decided by what it finds.
+            // The lane reads the spans again and reports the failure. Their traces are decided from the spans that it
+            // finds.
         }
     }
 
-    /// <returns>Null: the block is damaged.</returns>
+    /// <returns>Null if the stored block is corrupt.</returns>
     private static TelemetryBatch? BatchOf(IReadOnlyList<ReadOnlyMemory<byte>> pieces)
     {
         if (OtlpBody.Unpack(pieces, OtlpCompression.None, isFramed: false) is not { } request) return null;
@@ -135,7 +139,8 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         }
     }
 
-    /// <summary>Takes note of spans and stores them. Logs and metrics go on.</summary>
+    /// <summary>Records incoming spans in the trace table and stores them in the spool. Logs and metrics pass
+    /// through.</summary>
     private sealed class Inlet(TailSampler owner) : IInlet<TelemetryBatch>
     {
         private readonly IInlet<TelemetryBatch> _store = owner._delivery.TelemetryReceiverOf(owner._store).Open();
@@ -165,8 +170,8 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         }
     }
 
-    /// <summary>Where the lane pushes to: it answers when all traces of a push are decided, and what is kept is
-    /// stored again.</summary>
+    /// <summary>The endpoint to which the lane pushes the stored spans. It responds once all traces of a push are
+    /// decided, and the sampled spans are stored again.</summary>
     private sealed class Decision(TailSampler owner) : IPushClient
     {
         public async ValueTask<PushAnswer> PushAsync(
@@ -199,13 +204,13 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
 
         public void Dispose()
         {
-            // Nothing is held.
+            // This client owns no resources.
         }
 
         private static PushAnswer Answer(HttpStatusCode status, string detail) =>
             new(PushOutcome.Answered, (int)status, default, detail);
 
-        /// <returns>False: the batch is disposed.</returns>
+        /// <returns>False if the push was not queued, in which case the batch is disposed.</returns>
         private async ValueTask<bool> IsPostedAsync(ReceivedPush push, TelemetryBatch batch, CancellationToken cancel)
         {
             var isPosted = false;
@@ -222,7 +227,7 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         }
     }
 
-    /// <summary>The way of the spans that are kept.</summary>
+    /// <summary>Removes the spans of dropped traces, and forwards the rest to the output.</summary>
     private sealed class KeptSpans(TailSampler owner) : IPushTarget
     {
         private readonly TelemetryFanOut _next = new(() => owner._options.Output);
