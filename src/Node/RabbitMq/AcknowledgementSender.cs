@@ -2,7 +2,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Sends acknowledgements of one channel, several as one where nothing older is left.</summary>
+/// <summary>Sends the acknowledgements of one channel. It combines them into a cumulative acknowledgement where no
+/// older message is still unacknowledged.</summary>
 internal sealed class AcknowledgementSender
 {
     private readonly Func<ulong, bool, ValueTask> _send;
@@ -10,48 +11,47 @@ internal sealed class AcknowledgementSender
     private readonly Lock _gate = new();
     private readonly SortedSet<ulong> _inHand = [];
     private readonly Task _sending;
-    private List<ulong> _done = []; // as many as are in hand at the most: by the prefetch
+    private List<ulong> _done = []; // bounded by the prefetch count
     private bool _isStopped;
 
-    /// <param name="send">Acknowledges a tag, or all up to and with it. The broker closes the channel for a tag that it
-    /// has not in hand any more.</param>
+    /// <param name="send">Acknowledges one tag, or all tags up to and including it. The broker closes the channel if a
+    /// tag was already acknowledged.</param>
     public AcknowledgementSender(Func<ulong, bool, ValueTask> send)
     {
         _send = send;
         _sending = SendAllAsync();
     }
 
-    /// <summary>In the order of tags, as <see cref="AddAlone"/>.</summary>
+    /// <summary>Records a delivered message. Call this and <see cref="AddAlone"/> in the order of the tags.</summary>
     public void Delivered(ulong tag)
     {
         lock (_gate) _inHand.Add(tag);
     }
 
-    /// <summary>Any thread.</summary>
-    /// <returns>False when it was acknowledged before.</returns>
-    /// <exception cref="Exception">Sending has ended with a fault. It is the caller's to restart the session.
-    /// </exception>
+    /// <summary>Queues the acknowledgement of a delivered message. Thread-safe.</summary>
+    /// <returns>False if the message was already acknowledged.</returns>
+    /// <exception cref="Exception">The send loop has failed. The caller must restart the session.</exception>
     public bool TryAdd(ulong tag)
     {
         if (_sending.IsFaulted) _sending.GetAwaiter().GetResult();
         lock (_gate)
         {
             if (!_inHand.Remove(tag)) return false;
-            _done.Add(tag); // at once: an acknowledgement up to a later tag covers all that is not in hand
+            _done.Add(tag); // under the same lock: a cumulative ack covers every tag not in _inHand
         }
 
         _changed.Set();
         return true;
     }
 
-    /// <summary>One that nobody had in hand.</summary>
+    /// <summary>Queues the acknowledgement of a message that was not recorded with <see cref="Delivered"/>.</summary>
     public void AddAlone(ulong tag)
     {
         lock (_gate) _done.Add(tag);
         _changed.Set();
     }
 
-    /// <summary>Sends what there is.</summary>
+    /// <summary>Sends the queued acknowledgements, and stops.</summary>
     public async ValueTask StopAsync()
     {
         lock (_gate) _isStopped = true;
@@ -83,11 +83,12 @@ internal sealed class AcknowledgementSender
         }
         catch (Exception fault) when (BrokerFault.IsOne(fault))
         {
-            // The channel is gone, and with it what it had in hand.
+            // The channel is closed, so its remaining tags can no longer be acknowledged.
         }
     }
 
-    /// <param name="oldest">Still in hand when the tags were taken.</param>
+    /// <param name="oldest">The oldest tag that was still being processed when <paramref name="tags"/> was
+    /// collected.</param>
     private async ValueTask SendAsync(List<ulong> tags, ulong oldest)
     {
         var upTo = 0ul;

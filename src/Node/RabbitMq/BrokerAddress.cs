@@ -3,19 +3,20 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>One broker of the list, as its URL states it.</summary>
-/// <param name="VirtualHost">"/" where the URL names none.</param>
-/// <param name="Username">"" where the URL names none; then the cluster's own credentials serve.</param>
+/// <summary>The address of one broker, parsed from its URL.</summary>
+/// <param name="VirtualHost">"/" if the URL has none.</param>
+/// <param name="Username">"" if the URL has none, in which case the credentials of the <c>cluster</c> block are
+/// used.</param>
 internal sealed record BrokerAddress(
     string Host, int Port, bool IsTls, string VirtualHost, string Username, Secret Password)
 {
     private const int PlainPort = 5672;
     private const int TlsPort = 5671;
 
-    /// <summary>For logs: never with credentials.</summary>
+    /// <summary>Returns the host and port for logs, without credentials.</summary>
     public override string ToString() => $"{Host}:{Port}";
 
-    /// <param name="problem">Why not; without what the URL says, for that may hold a password.</param>
+    /// <param name="problem">Why the URL is invalid. It never quotes the URL, which may contain a password.</param>
     public static bool TryParse(
         string text, [NotNullWhen(true)] out BrokerAddress? address, [NotNullWhen(false)] out string? problem)
     {

@@ -7,12 +7,13 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>A connection for one purpose, to any broker of the list; made again whenever it ends.</summary>
+/// <summary>Maintains a connection for one purpose to any of the configured brokers, and reconnects whenever it
+/// ends.</summary>
 internal sealed class BrokerConnection(
     string purpose, RabbitMqOptions options, BrokerEvents events, TimeProvider time, Random random)
 {
-    /// <summary>The broker takes a connection for dead after two to three of these without a byte: at least twice
-    /// <see cref="Routing.Foundation.Ports.BrokerLimits.LeaseMax"/>.</summary>
+    /// <summary>The broker considers a connection dead after two to three silent heartbeat intervals. That is at least
+    /// twice <see cref="Routing.Foundation.Ports.BrokerLimits.LeaseMax"/>.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(6);
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
@@ -21,7 +22,7 @@ internal sealed class BrokerConnection(
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10));
     private static readonly TimeSpan HealthyAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>Longest message that is read: a fragment's 64 MiB and its header.</summary>
+    /// <summary>The largest message that is accepted: a fragment of 64 MiB and its header.</summary>
     private const uint MessageBytesMax = (64u << 20) + (64u << 10);
 
     private readonly Lock _gate = new();
@@ -33,7 +34,7 @@ internal sealed class BrokerConnection(
 
     public bool IsConnected => Current is not null;
 
-    /// <summary>Null while there is none.</summary>
+    /// <summary>The open connection, or null if there is none.</summary>
     public IConnection? Current
     {
         get
@@ -51,13 +52,13 @@ internal sealed class BrokerConnection(
         get { lock (_gate) return _address?.ToString() ?? ""; }
     }
 
-    /// <summary>Why the broker reads nothing from this connection; "" while it does.</summary>
+    /// <summary>Why the broker has blocked this connection, or "" if it is not blocked.</summary>
     public string BlockedBy
     {
         get { lock (_gate) return _blockedBy; }
     }
 
-    /// <summary>Since when it has not been connected, or has been blocked; null while all is well.</summary>
+    /// <summary>Since when the connection has been down or blocked. Null while it is healthy.</summary>
     public DateTimeOffset? TroubledSince
     {
         get { lock (_gate) return _troubledSince; }
@@ -68,7 +69,7 @@ internal sealed class BrokerConnection(
         get { lock (_gate) return _lastError; }
     }
 
-    /// <summary>Called when it was blocked or unblocked, or ended.</summary>
+    /// <summary>Called when the connection is blocked, is unblocked or ends.</summary>
     public Action Changed { get; set; } = () => { };
 
     /// <summary>Waits for a connection.</summary>
@@ -79,7 +80,7 @@ internal sealed class BrokerConnection(
         return await connected.WaitAsync(cancel);
     }
 
-    /// <summary>Keeps it until cancelled.</summary>
+    /// <summary>Connects and reconnects until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         var next = random.Next(options.Brokers.Count);
@@ -101,7 +102,7 @@ internal sealed class BrokerConnection(
                 events.ConnectFailed(error.Message);
             }
 
-            // The whole list is tried before anything is waited for.
+            // Try every broker before backing off.
             if (failures % options.Brokers.Count == 0)
                 await Task.Delay(Retries.Delay(failures / options.Brokers.Count + 1, random), time, cancel);
         }
@@ -114,7 +115,7 @@ internal sealed class BrokerConnection(
             : await new SecretFile("cluster.password_file", options.Password, options.PasswordFile).ReadAsync(cancel);
         var factory = new ConnectionFactory
         {
-            AutomaticRecoveryEnabled = false, // what a session or a confirm is worth would be lost in it
+            AutomaticRecoveryEnabled = false, // automatic recovery would hide lost sessions and confirms
             TopologyRecoveryEnabled = false,
             RequestedHeartbeat = Heartbeat,
             RequestedConnectionTimeout = ConnectTimeout,
@@ -129,7 +130,8 @@ internal sealed class BrokerConnection(
         return await factory.CreateConnectionAsync(endpoints, $"weir {options.DisplayName} {purpose}", cancel);
     }
 
-    /// <summary>The client library opens its own socket, so it is given the address that wins a race.</summary>
+    /// <summary>Races connections to the broker's addresses, and returns the winner. The client library opens its own
+    /// socket, so it can only be given the result.</summary>
     private async Task<string> ChooseHostAsync(BrokerAddress address, CancellationToken cancel)
     {
         using var timeout = new CancellationTokenSource(ConnectTimeout, time);

@@ -5,8 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>What happens between this node and the broker: one method an event, with its log line and its
-/// counter.</summary>
+/// <summary>Logs and counts the events between this node and the broker, with one method for each event.</summary>
 internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, TimeProvider time)
 {
     private const string Part = "broker";
@@ -62,7 +61,8 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         log.Write(LogSeverity.Info, Part, "connected", new("for", purpose), new("node", node));
     }
 
-    /// <summary>Said once, and again when it has lasted. Each of several brokers has a trouble of its own.</summary>
+    /// <summary>Counts a failed attempt. Each distinct error is logged at most once every five minutes, because several
+    /// brokers can fail in different ways.</summary>
     public void ConnectFailed(string error)
     {
         _connectFailures.Increment();
@@ -88,7 +88,8 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         log.Write(LogSeverity.Info, Part, "the broker accepts messages again");
     }
 
-    /// <summary>The connection that said so is gone: the next one hears of an alarm by itself.</summary>
+    /// <summary>Clears the blocked gauge when the blocked connection ends. The broker notifies the next connection of
+    /// any alarm.</summary>
     public void BlockForgotten() => _blocked.Set(0);
 
     public void Published(PublishOutcome outcome, int bytes, TimeSpan took)
@@ -113,7 +114,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         "a queue exists with different settings and is used as it is: to recreate it, delete it once it is empty",
         new("queue", queue), new("difference", difference));
 
-    /// <summary>Said once a queue.</summary>
+    /// <summary>Logs that a queue's settings could lose messages. Call it once for each queue.</summary>
     public void QueueRisky(string queue, string difference) => log.Write(LogSeverity.Error, Part,
         "a queue exists with different settings: the broker may discard messages that are redelivered often; stop the "
         + "nodes that use it, let it drain, and delete it",
@@ -123,7 +124,8 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         "moved the messages from an older version's queue; delete that queue when all nodes are upgraded",
         new("queue", from), new("to", to), new("messages", messages));
 
-    /// <summary>Said once a queue and some minutes; the counter tells the rest.</summary>
+    /// <summary>Counts a message that reached the delivery limit. It is logged at most once every five minutes for each
+    /// queue.</summary>
     public void GivenUp(string queue)
     {
         _givenUp.Increment();
@@ -134,7 +136,8 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
             new LogField("queue", queue));
     }
 
-    /// <summary>A queue answers nothing while others do. Said until it answers, every some minutes.</summary>
+    /// <summary>Logs that a queue does not confirm messages although others do, at most once every five
+    /// minutes.</summary>
     public void QueueSilent(string queue, TimeSpan waited)
     {
         if (!IsNews(_silentAt, queue)) return;
@@ -142,13 +145,15 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
             new("queue", queue), new("waited", $"{waited.TotalSeconds:0}s"));
     }
 
-    /// <summary>It has a leader: nobody shall delete it.</summary>
+    /// <summary>Withdraws the fault of a silent queue. The queue has a leader, so nobody should be told to delete
+    /// it.</summary>
     public void QueueAnswered(string queue)
     {
         lock (_gate) _silentAt.Remove(queue);
     }
 
-    /// <summary>What happened to queues some minutes ago, with the remedy.</summary>
+    /// <summary>Returns a fault for each queue that reached a delivery limit or was silent in the last ten
+    /// minutes.</summary>
     public IEnumerable<Fault> RisksLately()
     {
         lock (_gate)
@@ -173,7 +178,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         }
     }
 
-    /// <summary>Said once, until it is so no more.</summary>
+    /// <summary>Logs that this node may not join the cluster. Call it once for each new reason.</summary>
     public void Refused(string reason) => log.Write(LogSeverity.Error, Part,
         "this node is not participating in the cluster: it owns no shards and publishes nothing; data is buffered",
         new LogField("reason", reason));

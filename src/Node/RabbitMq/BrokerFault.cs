@@ -17,7 +17,7 @@ internal static class BrokerFault
     public const ushort PreconditionFailed = 406;
     public const ushort NotAllowed = 530;
 
-    /// <summary>Whether an exception tells of the broker or the way to it, and of no bug.</summary>
+    /// <summary>Whether an exception is a failure of the broker or the connection to it, rather than a bug.</summary>
     public static bool IsOne(Exception exception) => exception is RabbitMQClientException or IOException
         or SocketException or TimeoutException or AuthenticationException or CredentialException
         or UnauthorizedAccessException or ComponentException or ObjectDisposedException or OperationCanceledException;
@@ -40,8 +40,8 @@ internal static class BrokerFault
             ? BrokerFaults.AccessDenied.Create(address.ToString()).With("vhost", address.VirtualHost)
             : BrokerFaults.Unreachable.Create(address.ToString()).With("error", closed.ReplyText);
 
-    /// <summary>The largest message that the broker takes, when it has closed a channel for a larger one:
-    /// <c>message size 9 is larger than configured max size 8</c>.</summary>
+    /// <summary>Extracts the broker's size limit from the reason for which it closed a channel, such as <c>message size
+    /// 9 is larger than configured max size 8</c>. Returns null for other reasons.</summary>
     public static long? MessageBytesMaxIn(ShutdownEventArgs? closed)
     {
         const string Limit = " max size ";

@@ -11,7 +11,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>A node of a fleet that shares a broker: the broker, and what goes over it.</summary>
+/// <summary>Connects a node to a fleet that shares a RabbitMQ broker. It owns the broker client and the node's
+/// writers.</summary>
 internal sealed class BrokerFleet : IFleet
 {
     private readonly ClusterBlockOptions _options;
@@ -50,7 +51,8 @@ internal sealed class BrokerFleet : IFleet
         var ledger = HandoverLedger.Open(spool, log, time);
         metrics.Gauge("weir_cluster_shards", "Shards of each destination, as this node is configured.").With()
             .Set(options.Shards);
-        // For Alloy's dashboards. A node alone shows neither: an alert compares the two over all nodes.
+        // For Alloy's dashboards. A standalone node exports neither, because an alert compares the two across all
+        // nodes.
         metrics.Alias("weir_build_info", "cluster_node_info");
         metrics.Alias("weir_cluster_members", "cluster_node_peers");
         var names = new ShardNames(options.Name);
@@ -107,7 +109,7 @@ internal sealed class BrokerFleet : IFleet
         };
     }
 
-    /// <summary>Shares shards out among the live writers until the node stops.</summary>
+    /// <summary>Starts dividing the shards among the live writers, which continues until the node stops.</summary>
     public Task StartAsync(ClusterPart node, CancellationToken stop)
     {
         var live = node.Participation.Members;
@@ -127,7 +129,7 @@ internal sealed class BrokerFleet : IFleet
         if (_writers is not null) await _writers.DrainAsync();
     }
 
-    /// <summary>Whether the cluster can be heard, and no live writer in it has endpoints for a destination.</summary>
+    /// <summary>Whether the broker is connected, and no live writer has endpoints for the destination.</summary>
     private bool IsUndefined(string destination) => Volatile.Read(ref _live) is { } live
         && _broker.Status.IsConnected && live.WritersOf(destination).Count == 0;
 

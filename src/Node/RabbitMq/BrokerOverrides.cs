@@ -11,9 +11,9 @@ internal static class BrokerOverrides
     private const string BrokerHint =
         "broker = \"amqp://host:5672\" in the block, --cluster.broker or WEIR_CLUSTER_BROKER";
 
-    /// <param name="block">Of the configuration; null where it has none.</param>
-    /// <param name="problems">What is wrong, a line each, with what to do.</param>
-    /// <returns>Null where this node is alone, or there are problems.</returns>
+    /// <param name="block">The block from the configuration, or null if there is none.</param>
+    /// <param name="problems">One line for each error, with its remedy.</param>
+    /// <returns>Null if the node has no broker, or there are errors.</returns>
     public static ClusterBlockOptions? Apply(
         this ClusterOverrides given, ClusterBlockOptions? block, out IReadOnlyList<string> problems)
     {
@@ -54,8 +54,8 @@ internal static class BrokerOverrides
         return problems.Count == 0 ? options : null;
     }
 
-    /// <summary>The error for a node that needs a broker and has none. A node alone has both roles, and saying so is
-    /// no mistake; one role alone leaves the rest to other nodes, which it could not reach.</summary>
+    /// <summary>Checks the roles of a node without a broker. A standalone node has both roles, so listing both is
+    /// valid. A single role needs other nodes, which it could not reach.</summary>
     private static IReadOnlyList<string> ProblemsAlone(ClusterOverrides given)
     {
         if (given.Roles is null) return [];

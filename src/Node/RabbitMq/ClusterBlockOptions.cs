@@ -11,13 +11,12 @@ namespace Weir.Node.RabbitMq;
 [ConfigurationBlock("cluster")]
 public sealed record ClusterBlockOptions : IValidated
 {
-    /// <summary>Shards of each destination unless the configuration says otherwise: enough for
-    /// some dozen writers.</summary>
+    /// <summary>The default number of shards for each destination, which is enough for a few dozen writers.</summary>
     public const int ShardsDefault = Authority.SlotsDefault;
 
     public const string NameDefault = "weir";
 
-    // Longer ones leave too little of a queue's name for the rest.
+    // A longer name would leave too little room for the rest of a queue's name.
     private const int NameLengthMax = 60;
 
     /// <summary>URL of the broker: <c>amqp://user:password@host:5672</c>, or <c>amqps://</c> for TLS.
@@ -86,7 +85,7 @@ public sealed record ClusterBlockOptions : IValidated
     /// <summary>All of <see cref="Broker"/> and <see cref="Brokers"/>.</summary>
     public IReadOnlyList<Secret> AllBrokers => Broker is { IsEmpty: false } one ? [one, .. Brokers] : Brokers;
 
-    /// <summary>Validated: every URL is one.</summary>
+    /// <summary>The parsed broker URLs. After validation, all of them are valid.</summary>
     internal IReadOnlyList<BrokerAddress> Addresses =>
         [.. AllBrokers.Select(url => BrokerAddress.TryParse(url.Reveal(), out var address, out _) ? address : null)
             .OfType<BrokerAddress>()];

@@ -4,9 +4,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>The <c>cluster</c> block as a part of the graph: in force from the start of the node, it only tells when it
-/// was changed since.</summary>
-/// <param name="atStart">The block then; null where nothing was started with it.</param>
+/// <summary>The <c>cluster</c> block as a component of the graph. The block is applied when the node starts, so this
+/// only reports that a later change needs a restart.</summary>
+/// <param name="atStart">The block with which the node started, or null if it was not started with one.</param>
 internal sealed class ClusterSetting(IComponentHost host, ClusterBlockOptions? atStart)
     : Component<ClusterBlockOptions>(host)
 {

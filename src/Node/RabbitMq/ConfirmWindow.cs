@@ -2,9 +2,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>The messages of one channel that are on their way and not answered. One that gets no answer takes its own
-/// room and no more.</summary>
-/// <remarks>For any thread.</remarks>
+/// <summary>Tracks the published messages of one channel that await their confirm. A message that is never confirmed
+/// blocks only its own share of the window.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class ConfirmWindow(long bytesMax, int countMax)
 {
     private readonly Lock _gate = new();
@@ -18,14 +18,16 @@ internal sealed class ConfirmWindow(long bytesMax, int countMax)
         get { lock (_gate) return _sent.Count; }
     }
 
-    /// <summary>Queues that owe an answer to a message that left before then.</summary>
-    /// <param name="at"><see cref="TimeProvider.GetTimestamp"/>.</param>
+    /// <summary>Lists the queues that have not confirmed a message that was sent before
+    /// <paramref name="at"/>.</summary>
+    /// <param name="at">A timestamp from <see cref="TimeProvider.GetTimestamp"/>.</param>
     public IReadOnlyList<string> QueuesSilentSince(long at)
     {
         lock (_gate) return [.. _sent.Values.Where(sent => sent.At < at).Select(sent => sent.Queue).Distinct()];
     }
 
-    /// <summary>One that is larger than the whole is admitted alone.</summary>
+    /// <summary>Adds a message to the window. A message larger than the whole window is accepted when the window is
+    /// empty.</summary>
     /// <returns>False while there is no room.</returns>
     public bool TryAdd(string queue, int bytes, long at, out ulong tag, out Task<PublishOutcome> outcome)
     {
@@ -43,14 +45,15 @@ internal sealed class ConfirmWindow(long bytesMax, int countMax)
         }
     }
 
-    /// <summary>The message reached no queue; its confirm, still to come, says only that it was looked at.</summary>
+    /// <summary>Marks a message as returned because it reached no queue. Its later confirm then does not mean that it
+    /// was stored.</summary>
     public void Return(ulong tag)
     {
         lock (_gate)
             if (_sent.TryGetValue(tag, out var sent)) sent.IsReturned = true;
     }
 
-    /// <param name="upTo">Whether all earlier ones are meant too.</param>
+    /// <param name="upTo">Whether the answer also applies to all earlier tags.</param>
     public void Answer(ulong tag, bool upTo, PublishOutcome outcome)
     {
         lock (_gate)
@@ -60,8 +63,10 @@ internal sealed class ConfirmWindow(long bytesMax, int countMax)
         }
     }
 
-    /// <summary>The channel ended: no more answers come.</summary>
-    /// <param name="messageBytesMax">Set when the broker has ended it for a message above this size.</param>
+    /// <summary>Completes all pending messages after the channel has closed, because no more confirms will
+    /// arrive.</summary>
+    /// <param name="messageBytesMax">The broker's size limit, if it closed the channel because a message exceeded
+    /// it.</param>
     public void Abandon(long? messageBytesMax = null)
     {
         lock (_gate)

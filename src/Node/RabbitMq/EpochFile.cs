@@ -6,25 +6,26 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>The epochs of a node's starts, kept inside its spool: a line each, the lowest id and the epoch.</summary>
+/// <summary>Stores the epoch of each start of the node in the spool's folder. Each line has the start's lowest fragment
+/// id and its epoch.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class EpochFile
 {
     public const string FileName = "epochs";
 
-    /// <summary>Starts that are kept. A fragment that waits for longer has no epoch, as those of the first
-    /// version.</summary>
+    /// <summary>The most starts that are kept. A fragment from an older start has no epoch, like those of the first
+    /// format version.</summary>
     private const int StartsMax = 1000;
 
-    /// <summary>Adds this start. A disk that takes nothing stops no node: then the next start does not know this
-    /// one.</summary>
+    /// <summary>Records a new epoch for this start. A failed write does not stop the node, but the next start will not
+    /// know this epoch.</summary>
     /// <param name="spool">The spool's folder.</param>
     /// <param name="firstId">No fragment that this start seals has a lower id.</param>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public static FragmentEpochs Add(string spool, long firstId, IProcessLog log)
     {
         var path = Path.Combine(spool, FileName);
-        // A start that sealed nothing is followed by one with the same id.
+        // A start that sealed no fragment has the same first id as this one, and is replaced.
         var starts = Read(path).Where(start => start.FirstId < firstId).TakeLast(StartsMax - 1).ToList();
         starts.Add(new FragmentEpoch(firstId, NewEpoch()));
         try

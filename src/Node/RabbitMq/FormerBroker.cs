@@ -14,7 +14,7 @@ internal static class FormerBroker
 
     /// <summary>Call it at each start without a broker.</summary>
     /// <param name="spool">The spool's folder.</param>
-    /// <returns>Gives the warning for <c>weir status</c>, until the files are deleted.</returns>
+    /// <returns>A function that returns the warning for <c>weir status</c> until the files are deleted.</returns>
     public static Func<IEnumerable<ComponentState>> WarnIfUsed(string spool, IProcessLog log, DateTimeOffset now)
     {
         var folder = Path.GetFullPath(spool);

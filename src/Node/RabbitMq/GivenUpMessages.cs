@@ -2,8 +2,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Puts back what the broker took out of a queue at a delivery limit. Weir sets none; a policy may.</summary>
-/// <param name="returnOf">Where a message of a queue goes, and as what; null where it is not needed any more.</param>
+/// <summary>Republishes the messages that the broker has dead-lettered at a delivery limit. Weir sets no effective
+/// limit, but a policy may.</summary>
+/// <param name="returnOf">Maps a message and its original queue to the queue and body to republish, or to null if the
+/// message is no longer needed.</param>
 internal sealed class GivenUpMessages(
     BrokerConnection connection, QueueDeclarations queues, Publisher publisher, string queue,
     Func<string, ReadOnlyMemory<byte>, (string Queue, ReadOnlyMemory<byte> Message)?> returnOf, BrokerEvents events,
@@ -12,7 +14,7 @@ internal sealed class GivenUpMessages(
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs until cancelled. The queue gives its messages to one node at a time.</summary>
+    /// <summary>Runs until cancelled. The queue delivers to only one node at a time.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         for (; ; await Task.Delay(ReopenAfter, time, cancel))
@@ -26,12 +28,13 @@ internal sealed class GivenUpMessages(
             }
             catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
             {
-                // The connection ended; it says so itself.
+                // The connection has ended, which BrokerConnection reports.
             }
         }
     }
 
-    /// <summary>In order for each queue; one that takes nothing holds up no other.</summary>
+    /// <summary>Republishes the messages in order for each original queue. A queue that rejects them does not block the
+    /// others.</summary>
     private async Task ReturnAllAsync(QueueReader reader, CancellationToken cancel)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -40,7 +43,7 @@ internal sealed class GivenUpMessages(
         {
             await foreach (var message in reader.Messages.ReadAllAsync(cancel))
             {
-                // The type names the queue of one that was put at the end of this queue again.
+                // A message that was moved to the end of this queue has its target queue in its type.
                 var origin = message.Type.Length > 0 ? message.Type : message.Origin;
                 var before = returns.GetValueOrDefault(origin, Task.CompletedTask);
                 if (before.IsFaulted) await before;
@@ -72,7 +75,8 @@ internal sealed class GivenUpMessages(
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(RetryAfter, time, cancel))
         {
-            // Held for too long, it would be taken from this consumer: its deliveries are counted here too.
+            // The broker would revoke a message that is held for too long, and count that as another delivery. So move
+            // it to the end of this queue.
             var isLate = time.GetElapsedTime(began) >= BrokerLimits.HoldMax;
             var outcome = isLate
                 ? await publisher.PublishAsync(queue, body, type: to, cancel)

@@ -5,19 +5,21 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>The ledger of a writer, in a database of its own beside the spool's: messages are acknowledged at the
-/// broker, so there is nothing that it could be committed with.</summary>
-/// <remarks>What was noted is remembered as ranges of sequences: fragments of a node come one after the other, and each
-/// names the one before it, so that a way takes one row as long as nothing is missing.</remarks>
+/// <summary>The ledger of a writer. It has its own database beside the spool's, because messages are acknowledged at
+/// the broker, so there is no local transaction to join.</summary>
+/// <remarks>Recorded fragments are stored as ranges of sequence numbers. A node's fragments arrive in order and each
+/// names its predecessor, so a "way" (one node's lane to one endpoint) needs only one row while nothing is
+/// missing.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class HandoverLedger : IHandoverLedger, IDisposable
 {
     public const string FileName = "handovers.db";
 
-    /// <summary>Rows from which on the oldest hours go sooner: some 100 MiB. A writer has rows of all nodes.</summary>
+    /// <summary>Above this many rows, about 100 MiB, the oldest hours are pruned early. A writer has rows for all
+    /// nodes.</summary>
     private const int RowsMax = 1_000_000;
 
-    /// <summary>Ways and accounts that are known without asking the database: some 10 MB.</summary>
+    /// <summary>The most ids of ways and accounts that are cached in memory, which is about 10 MB.</summary>
     private const int KnownMax = 50_000;
 
     private const string Tables =
@@ -43,7 +45,8 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
 
     private static readonly DatabaseLayout Layout = new("the ledger of this writer");
 
-    /// <summary>What a power failure may take of the notes. A killed process loses none.</summary>
+    /// <summary>How often the database is synced, which bounds what a power failure can lose. A killed process loses
+    /// nothing.</summary>
     private static readonly TimeSpan SyncEvery = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
@@ -103,9 +106,9 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
             AND endpoint = ?6
         """;
 
-    /// <summary>Opens it; a damaged one is set aside, and only the ledger lacks what it had.</summary>
-    /// <param name="folder">The spool's.</param>
-    /// <exception cref="SpoolException">A newer build made it.</exception>
+    /// <summary>Opens the ledger. A damaged database is set aside and replaced, which loses only its counts.</summary>
+    /// <param name="folder">The spool's folder.</param>
+    /// <exception cref="SpoolException">The database was created by a newer version.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public static HandoverLedger Open(string folder, IProcessLog log, TimeProvider time)
     {
@@ -129,7 +132,7 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
     {
         lock (_gate)
         {
-            if (_isDisposed) return; // what is acknowledged now comes again
+            if (_isDisposed) return; // messages that are acknowledged now will be redelivered
             try
             {
                 Commit(notes);
@@ -149,7 +152,7 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
 
     public HandoverRows Read(DateTimeOffset since)
     {
-        // On a connection of its own: writers do not wait for it.
+        // A separate connection is used, so that writes do not wait for this read.
         using var database = SqliteDatabase.Open(_path);
         database.Execute("BEGIN");
         var from = Math.Max(LedgerTable.HourOf(since), database.Number(
@@ -304,10 +307,11 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
         return _ways[way] = id;
     }
 
-    /// <summary>Hours go whole, oldest first; ways that nothing has used for as long go too.</summary>
+    /// <summary>Deletes whole hours, oldest first, and the ways that have been unused for the whole retention
+    /// period.</summary>
     private void Prune(long hour)
     {
-        _ways.Clear(); // what is used in this hour says so again
+        _ways.Clear(); // so that each way's next use updates its hour
         _accounts.Clear();
         _hour = hour;
         for (var until = hour - LedgerTable.HoursMax; ;)
@@ -339,7 +343,7 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
         }
         catch (DatabaseException)
         {
-            // SQLite rolled it back itself; the first failure is what is said.
+            // SQLite has already rolled back. Only the original failure is logged.
         }
     }
 }

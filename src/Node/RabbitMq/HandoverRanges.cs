@@ -2,7 +2,8 @@ using Weir.Node.Spool;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Which fragments of a way were noted, as ranges: above <c>after</c>, up to <c>last</c>.</summary>
+/// <summary>Stores which fragments of a way are in the ledger, as ranges of sequence numbers above <c>after</c> and up
+/// to <c>last</c>.</summary>
 internal sealed class HandoverRanges(SqliteDatabase database)
 {
     private readonly SqliteStatement _find = database.Prepare(
@@ -16,8 +17,8 @@ internal sealed class HandoverRanges(SqliteDatabase database)
 
     public bool Contains(long way, long sequence) => Find(way, sequence).Last >= sequence;
 
-    /// <param name="after">The fragment before it on its way; 0: not known.</param>
-    /// <param name="sequence">Not contained yet.</param>
+    /// <param name="after">The sequence number of the previous fragment on this way, or 0 if it is unknown.</param>
+    /// <param name="sequence">A sequence number that is not recorded yet.</param>
     public void Add(long way, long after, long sequence)
     {
         if (after <= 0 || after >= sequence) after = sequence - 1;
@@ -34,7 +35,7 @@ internal sealed class HandoverRanges(SqliteDatabase database)
         _set.Bind(1, way).Bind(2, before.Last == after ? before.After : after).Bind(3, last).Run();
     }
 
-    /// <returns>The last range that begins before it; zeros where there is none.</returns>
+    /// <returns>The last range that begins before the sequence number, or zeros if there is none.</returns>
     private (long After, long Last) Find(long way, long sequence)
     {
         _find.Bind(1, way).Bind(2, sequence);

@@ -5,15 +5,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Messages between nodes: one exchange a cluster, a queue a node that dies with its connection. Nothing of it
-/// is durable.</summary>
+/// <summary>Carries messages between nodes, with one exchange for the cluster and one queue for each node. A queue is
+/// deleted with its connection, so the messages are not durable.</summary>
 internal sealed class NodeMessages(
     BrokerConnection publishing, BrokerConnection consuming, RabbitMqOptions options, BrokerEvents events,
     TimeProvider time) : INodeMessages, IDisposable
 {
     private const string ToAll = "all";
 
-    /// <summary>Unread here and on the broker at the most; the oldest go first.</summary>
+    /// <summary>The most unread messages in the inbox. Here and on the broker, the oldest are dropped first.</summary>
     private const int InboxMax = 1000;
     private const long QueueBytesMax = 16L << 20;
 
@@ -23,7 +23,7 @@ internal sealed class NodeMessages(
         new BoundedChannelOptions(InboxMax)
         {
             FullMode = BoundedChannelFullMode.DropOldest,
-            AllowSynchronousContinuations = true, // the reader does not wait: no other thread is woken for it
+            AllowSynchronousContinuations = true, // the reader never blocks, so this saves waking a thread
         },
         _ => events.NodeMessageDropped());
 
@@ -54,7 +54,7 @@ internal sealed class NodeMessages(
 
     public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
 
-    /// <summary>Keeps the node's queue until cancelled.</summary>
+    /// <summary>Consumes this node's queue until cancelled, and recreates it after a connection failure.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         while (true)
@@ -73,7 +73,7 @@ internal sealed class NodeMessages(
             }
             catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
             {
-                // The connection ended; it says so itself.
+                // The connection has ended, which BrokerConnection reports.
             }
 
             await Task.Delay(ReopenAfter, time, cancel);

@@ -7,23 +7,25 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Hands messages to the broker and learns of each what became of it.</summary>
-/// <remarks>One channel with confirms; when it ends, what it had under way is unknown and another is opened.</remarks>
+/// <summary>Publishes messages to the broker, and returns the outcome of each.</summary>
+/// <remarks>It uses one channel with publisher confirms. If the channel closes, the outcome of its unconfirmed messages
+/// is unknown, and a new channel is opened.</remarks>
 internal sealed class Publisher : IDisposable
 {
-    /// <summary>Unconfirmed at the most; who comes later waits.</summary>
+    /// <summary>The most unconfirmed bytes. Further messages wait for room.</summary>
     public const long WindowBytes = 32L << 20;
 
-    // Under the 128 messages that the client's own queue to the socket takes: sending never waits for a broker that
-    // has stopped to read.
+    // Below the 128 messages of the client library's socket queue, so that sending never blocks on a broker that has
+    // stopped reading.
     private const int WindowCount = 64;
 
-    // Far above what a change of a queue's leader takes.
+    // Far longer than a queue's leader election takes.
     private static readonly TimeSpan ConfirmWaitMax = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromMilliseconds(250);
 
-    // Each message that is too large ends the channel for all lanes. After this time the limit may have been raised.
+    // How long the broker's size limit is cached. Each oversized message closes the channel for all lanes, but the
+    // limit may have been raised after this time.
     private static readonly TimeSpan SizeLimitLasts = TimeSpan.FromSeconds(10);
 
     private readonly BrokerConnection _connection;
@@ -31,13 +33,13 @@ internal sealed class Publisher : IDisposable
     private readonly TimeProvider _time;
     private readonly Func<string, CancellationToken, ValueTask<bool>> _declareAgain;
     private readonly ConcurrentDictionary<string, bool> _missing = new(StringComparer.Ordinal);
-    private readonly SemaphoreSlim _turn = new(1, 1); // those who wait are served in the order they came
+    private readonly SemaphoreSlim _turn = new(1, 1); // waiters are served in arrival order
     private readonly Signal _changed = new();
-    private readonly Signal _toLook = new(); // a message left, or the channel ended
+    private readonly Signal _toLook = new(); // set when a message is sent, or the channel closes
     private volatile OpenChannel? _open;
     private volatile SizeLimit? _sizeLimit;
 
-    /// <param name="declareAgain">Makes a queue that is gone; false when that is not possible now.</param>
+    /// <param name="declareAgain">Recreates a missing queue. Returns false if that is not possible now.</param>
     public Publisher(
         BrokerConnection connection, Func<string, CancellationToken, ValueTask<bool>> declareAgain,
         BrokerEvents events, TimeProvider time)
@@ -49,7 +51,7 @@ internal sealed class Publisher : IDisposable
         connection.Changed = _changed.Set;
     }
 
-    /// <param name="type">Tells marks of the adapter's own from fragments; null for those.</param>
+    /// <param name="type">The message type, which identifies Weir's own marker messages. Null for a fragment.</param>
     public async Task<PublishOutcome> PublishAsync(
         string queue, ReadOnlyMemory<byte> message, string? type, CancellationToken cancel)
     {
@@ -86,7 +88,7 @@ internal sealed class Publisher : IDisposable
             }
             catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
             {
-                // The connection ended; it says so itself.
+                // The connection has ended, which BrokerConnection reports.
             }
 
             await Task.Delay(ReopenAfter, _time, cancel);
@@ -133,7 +135,8 @@ internal sealed class Publisher : IDisposable
         }
     }
 
-    /// <summary>In turn. Waits while the window is full.</summary>
+    /// <summary>Sends one message, and waits while the confirm window is full. The caller must hold
+    /// <see cref="_turn"/>.</summary>
     private async ValueTask<Task<PublishOutcome>> SendAsync(
         string queue, ReadOnlyMemory<byte> message, string? type, CancellationToken cancel)
     {
@@ -161,14 +164,15 @@ internal sealed class Publisher : IDisposable
         }
     }
 
-    /// <summary>The client copies the message on its way to the socket.</summary>
+    /// <summary>Publishes a message on the channel. The client library copies the body before it reaches the
+    /// socket.</summary>
     private async ValueTask WriteAsync(
         OpenChannel open, string queue, ReadOnlyMemory<byte> message, string? type, ulong tag)
     {
         var properties = new BasicProperties
         {
             Persistent = true,
-            MessageId = tag.ToString(CultureInfo.InvariantCulture), // what a returned message is known by
+            MessageId = tag.ToString(CultureInfo.InvariantCulture), // identifies the message if it is returned
             Type = type,
         };
         try
@@ -178,7 +182,7 @@ internal sealed class Publisher : IDisposable
         }
         catch (Exception fault) when (BrokerFault.IsOne(fault))
         {
-            Abandon(open.Channel, open.Window); // the channel is gone: of none of them an answer comes
+            Abandon(open.Channel, open.Window); // the channel is closed, so no confirm will arrive
         }
     }
 

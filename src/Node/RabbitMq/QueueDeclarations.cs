@@ -8,7 +8,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Makes queues where they do not exist, and knows those that are not as they should be.</summary>
+/// <summary>Creates missing queues, and tracks the existing queues whose settings differ from the expected
+/// ones.</summary>
 internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerEvents events, TimeProvider time)
 {
     private const string Size = "x-max-length-bytes";
@@ -22,7 +23,7 @@ internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerE
         .OrderBy(one => one.Key, StringComparer.Ordinal)
         .Select(one => BrokerFaults.QueueUnsafe.Create(one.Key).With("error", one.Value))];
 
-    /// <returns>False when it was not possible now.</returns>
+    /// <returns>False if the queue cannot be declared now.</returns>
     public async ValueTask<bool> TryDeclareAsync(
         IConnection connection, string queue, QueueUse use, CancellationToken cancel)
     {
@@ -39,8 +40,9 @@ internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerE
         }
     }
 
-    /// <summary>The queue that gets what the others give up.</summary>
-    /// <returns>False when it was not possible now.</returns>
+    /// <summary>Declares the dead-letter queue that receives the messages which reach a delivery limit in other
+    /// queues.</summary>
+    /// <returns>False if the queue cannot be declared now.</returns>
     public async ValueTask<bool> TryDeclareGivenUpAsync(IConnection connection, CancellationToken cancel)
     {
         if (_hasGivenUp) return true;
@@ -69,13 +71,14 @@ internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerE
         }
     }
 
-    /// <summary>A queue that is there is used, whatever its settings: fragments may be under way in it.</summary>
+    /// <summary>Declares a queue. An existing queue is used whatever its settings are, because it may hold
+    /// fragments.</summary>
     private async ValueTask DeclareAsync(
         IConnection connection, string queue, Dictionary<string, object?> settings, CancellationToken cancel)
     {
         var exists = await ExistsAsync(connection, queue, cancel);
         var difference = await DifferenceAsync(connection, queue, settings, cancel);
-        // A size of its own is the operator's choice; all else has to be as this version makes it.
+        // The operator may choose another size. All other settings must match this version's.
         if (difference is not null && SizeOf(difference) is { } size)
         {
             Say(queue, difference);
@@ -93,7 +96,7 @@ internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerE
         if (_said.TryAdd(queue, true)) events.QueueDiffers(queue, difference);
     }
 
-    /// <returns>What is different, in the broker's words; null when nothing is.</returns>
+    /// <returns>The broker's error text that describes the difference, or null if the settings match.</returns>
     private static async ValueTask<string?> DifferenceAsync(
         IConnection connection, string queue, Dictionary<string, object?> settings, CancellationToken cancel)
     {
@@ -111,7 +114,7 @@ internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerE
         }
     }
 
-    /// <returns>Null where the difference is another one.</returns>
+    /// <returns>The queue's current size limit, or null if the difference concerns another setting.</returns>
     private static long? SizeOf(string difference) =>
         SizePattern().Match(difference) is { Success: true } found
         && long.TryParse(found.Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var size) ? size : null;

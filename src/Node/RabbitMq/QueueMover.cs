@@ -3,19 +3,20 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Brings what a queue holds into another one, in order.</summary>
+/// <summary>Moves the messages of one queue to another, in order.</summary>
 internal sealed class QueueMover(
     BrokerConnection connection, QueueDeclarations queues, Publisher publisher, BrokerEvents events, TimeProvider time)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
-    // A message of the backlog that has not come after this time went to another reader.
+    // A backlog message that has not arrived after this time has gone to another consumer.
     private static readonly TimeSpan DeliveryWaitMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns when the queue is empty, or where there is none.</summary>
-    /// <returns>Whether there is one.</returns>
-    /// <exception cref="BrokerSessionLostException">What was not moved is where it was.</exception>
+    /// <summary>Moves messages until the source queue is empty.</summary>
+    /// <returns>Whether the source queue exists.</returns>
+    /// <exception cref="BrokerSessionLostException">The connection failed. Messages that were not moved stay in the
+    /// source queue.</exception>
     public async ValueTask<bool> MoveAsync(string from, string to, CancellationToken cancel)
     {
         try
@@ -33,7 +34,7 @@ internal sealed class QueueMover(
         }
     }
 
-    /// <summary>One that may have been sent already.</summary>
+    /// <summary>Marks a fragment message as one that may have been sent before.</summary>
     public static ReadOnlyMemory<byte> MarkResent(ReadOnlyMemory<byte> message) =>
         FragmentMessage.TryRead(message, out var read, out _) && !read.Fields.IsResent
             ? FragmentMessage.Write(read.Header, read.Fields with { IsResent = true }, read.Payload.Span) : message;
@@ -45,7 +46,7 @@ internal sealed class QueueMover(
         {
             if (!reader.Messages.TryRead(out var message))
             {
-                // What somebody else has in hand comes back here, or is done with.
+                // Messages that another consumer holds are either requeued, and arrive here, or acknowledged by it.
                 var isAwaited = due > 0 && time.GetElapsedTime(lastAt) < DeliveryWaitMax;
                 if (!isAwaited && await reader.CountAsync(cancel) == 0 && !reader.Messages.TryPeek(out _)) return moved;
                 await Task.Delay(LookEvery, time, cancel);

@@ -4,8 +4,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Finds out whether a queue has a leader, by a mark that it has to confirm.</summary>
-/// <remarks>On a channel of its own: one that waits for such a queue can neither be used nor closed for long.</remarks>
+/// <summary>Checks whether a queue has a leader, by publishing a marker message that it must confirm.</summary>
+/// <remarks>It uses its own channel, because a channel that waits for a leaderless queue cannot be used or closed for a
+/// long time.</remarks>
 internal sealed class QueueProbe(BrokerConnection connection, BrokerEvents events, TimeProvider time)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
@@ -38,7 +39,7 @@ internal sealed class QueueProbe(BrokerConnection connection, BrokerEvents event
         }
     }
 
-    /// <returns>False when the connection ended, or nobody waits any more.</returns>
+    /// <returns>False if the connection ended, or the wait was cancelled.</returns>
     private static async Task<bool> MarkAsync(IConnection open, string queue, CancellationToken cancel)
     {
         try
@@ -53,7 +54,7 @@ internal sealed class QueueProbe(BrokerConnection connection, BrokerEvents event
         }
         catch (PublishException)
         {
-            return true; // a full queue refuses, and so answers
+            return true; // a full queue rejects the marker, which also proves a leader
         }
         catch (Exception fault) when (BrokerFault.IsOne(fault))
         {

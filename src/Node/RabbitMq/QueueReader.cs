@@ -5,21 +5,22 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <param name="Origin">The queue that gave it up at a delivery limit; "" where none did.</param>
+/// <param name="Origin">The queue that dead-lettered the message at a delivery limit, or "" if none did.</param>
 internal sealed record ReadMessage(
     ulong Tag, ReadOnlyMemory<byte> Body, bool IsRedelivered, string Type, string Origin);
 
-/// <summary>Takes messages out of one queue and hands them to its caller.</summary>
+/// <summary>Consumes the messages of one queue, and passes them to its caller.</summary>
 internal sealed class QueueReader : IAsyncDisposable
 {
-    /// <summary>In hand at the most.</summary>
+    /// <summary>The prefetch count: the most unacknowledged messages.</summary>
     public const ushort InHandMax = 64;
 
     private const string FirstDeath = "x-first-death-queue"; // RabbitMQ's header
 
     private readonly IChannel _channel;
     private readonly string _queue;
-    private readonly Channel<ReadMessage> _messages = Channel.CreateUnbounded<ReadMessage>(); // by the prefetch
+    // bounded by the prefetch count
+    private readonly Channel<ReadMessage> _messages = Channel.CreateUnbounded<ReadMessage>();
 
     private QueueReader(IChannel channel, string queue)
     {
@@ -47,7 +48,7 @@ internal sealed class QueueReader : IAsyncDisposable
     public ValueTask AcknowledgeAsync(ReadMessage message, CancellationToken cancel) =>
         _channel.BasicAckAsync(message.Tag, multiple: false, cancel);
 
-    /// <summary>Messages that nobody has in hand, and that are not on their way to anybody.</summary>
+    /// <summary>Counts the queue's ready messages, which have not been delivered to any consumer.</summary>
     public async ValueTask<long> CountAsync(CancellationToken cancel) =>
         (await _channel.QueueDeclarePassiveAsync(_queue, cancel)).MessageCount;
 

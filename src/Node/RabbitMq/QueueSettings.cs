@@ -6,15 +6,15 @@ namespace Weir.Node.RabbitMq;
 /// <seealso href="docs/decisions/0017-broker.md"/>
 internal static class QueueSettings
 {
-    /// <summary>Deliveries of one message. RabbitMQ 4 discards a message after 20 unless the queue says otherwise, and
-    /// a queue keeps what it was declared with. -1 would mean no limit there, and a loss at the first return in 3.x: a
-    /// number that nothing reaches means the same in all versions.</summary>
+    /// <summary>The delivery limit of each message. RabbitMQ 4 discards a message after 20 deliveries by default, and a
+    /// queue keeps its declared arguments. -1 means no limit there, but in 3.x it loses a message at the first requeue.
+    /// An unreachable number works in all versions.</summary>
     public const int DeliveriesMax = 1_000_000_000;
 
-    // Newer brokers take a consumer that holds a message this long for stuck; older ones know only their own setting.
+    // Newer brokers consider a consumer stuck if it holds a message this long. Older ones use only their own setting.
     private static readonly TimeSpan HoldMax = TimeSpan.FromDays(1);
 
-    /// <param name="givenUp">The queue that gets what the broker would discard at a delivery limit, which a policy can
+    /// <param name="givenUp">The dead-letter queue for messages that reach the delivery limit, which a policy can
     /// lower.</param>
     public static Dictionary<string, object?> Of(QueueUse use, QueueSizes sizes, string givenUp)
     {
@@ -29,12 +29,12 @@ internal static class QueueSettings
         };
         settings["x-dead-letter-exchange"] = "";
         settings["x-dead-letter-routing-key"] = givenUp;
-        settings["x-dead-letter-strategy"] = "at-least-once"; // the queue keeps it until the other one has it
+        settings["x-dead-letter-strategy"] = "at-least-once"; // kept until the dead-letter queue confirms it
         return settings;
     }
 
-    /// <summary>Of the queue that gets what others give up: without bound, for its messages have no other
-    /// place.</summary>
+    /// <summary>Returns the arguments of the dead-letter queue. It has no size limit, because its messages have nowhere
+    /// else to go.</summary>
     public static Dictionary<string, object?> GivenUp() => new()
     {
         ["x-queue-type"] = "quorum",

@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>The brokers of a cluster, as a node reaches them: a connection that publishes and one that consumes, for a
-/// broker in alarm stops reading from the first and must go on hearing acknowledgements from the second.</summary>
+/// <summary>A node's client for the RabbitMQ cluster. It has one connection for publishing and one for consuming,
+/// because a broker in alarm stops reading from the first, and must still receive acknowledgements on the
+/// second.</summary>
 internal sealed class RabbitMqBroker : IBroker, INodeMessages, IAsyncDisposable
 {
     private static readonly TimeSpan DeclareAgainAfter = TimeSpan.FromSeconds(1);
@@ -27,7 +28,7 @@ internal sealed class RabbitMqBroker : IBroker, INodeMessages, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task[] _work;
 
-    /// <summary>Connects in the background, for as long as it lives.</summary>
+    /// <summary>Starts connecting in the background, and keeps reconnecting until it is disposed.</summary>
     public RabbitMqBroker(
         RabbitMqOptions options, NodeEvents routing, BrokerEvents events, TimeProvider time, Random random)
     {
@@ -113,7 +114,7 @@ internal sealed class RabbitMqBroker : IBroker, INodeMessages, IAsyncDisposable
             }
             catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
             {
-                await Task.Delay(DeclareAgainAfter, _time, cancel); // the connection ended; it says so itself
+                await Task.Delay(DeclareAgainAfter, _time, cancel); // BrokerConnection reports the failure
             }
         }
     }

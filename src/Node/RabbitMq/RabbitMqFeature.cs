@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>The block that names a broker.</summary>
+/// <summary>Registers the <c>cluster</c> block, which configures a RabbitMQ broker.</summary>
 internal sealed class RabbitMqFeature(ClusterBlockOptions? atStart) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -3,64 +3,67 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>How a node reaches its brokers, and what it makes there.</summary>
+/// <summary>The settings for connecting to the brokers, and for the queues that a node declares there.</summary>
 internal sealed record RabbitMqOptions
 {
-    /// <summary>Nodes of one RabbitMQ cluster; any of them serves.</summary>
+    /// <summary>The nodes of one RabbitMQ cluster. Any of them can be used.</summary>
     public required IReadOnlyList<BrokerAddress> Brokers { get; init; }
 
-    /// <summary>Begins the names of all that Weir makes on the broker.</summary>
+    /// <summary>The cluster's name, which prefixes the names of all its queues and exchanges.</summary>
     public required string Cluster { get; init; }
 
     /// <summary>This node's id.</summary>
     public required string Node { get; init; }
 
-    /// <summary>What the broker shows as the connection's name.</summary>
+    /// <summary>The node's name, which the broker shows in the names of its connections.</summary>
     public required string DisplayName { get; init; }
 
-    /// <summary>Of brokers whose URL has none; "" for RabbitMQ's own guest.</summary>
+    /// <summary>The user for brokers whose URL has none, or "" for RabbitMQ's default user, guest.</summary>
     public string Username { get; init; } = "";
 
     public Secret Password { get; init; } = new("");
 
-    /// <summary>Read anew for each connection; "" for none.</summary>
+    /// <summary>The file with the password, which is read for each new connection, or "" for none.</summary>
     public string PasswordFile { get; init; } = "";
 
-    /// <summary>For brokers reached by <c>amqps</c>.</summary>
+    /// <summary>The TLS settings for brokers with an <c>amqps</c> URL.</summary>
     public TlsOptions Tls { get; init; } = new();
 
     public QueueSizes Sizes { get; init; } = new();
 
-    /// <summary>Of each destination.</summary>
+    /// <summary>The number of shards of each destination.</summary>
     public required int Shards { get; init; }
 
-    /// <summary>Keeps that number.</summary>
+    /// <summary>The name of the queue whose arguments record <see cref="Shards"/> on the broker.</summary>
     public required string ShardCountQueue { get; init; }
 
-    /// <summary>Gets what the broker gives up at a delivery limit.</summary>
+    /// <summary>The name of the dead-letter queue for messages that reach a delivery limit.</summary>
     public required string GivenUpQueue { get; init; }
 
-    /// <summary>Where such a message of a queue goes, and as what; null where it is not needed any more. No function:
-    /// another node puts them back.</summary>
+    /// <summary>Maps a dead-lettered message and its original queue to the queue and body to republish, or to null if
+    /// it is no longer needed. If the function itself is null, another node republishes them.</summary>
     public Func<string, ReadOnlyMemory<byte>, (string Queue, ReadOnlyMemory<byte> Message)?>? ReturnOf { get; init; }
 
-    /// <summary>How long nothing is put into a queue that was just made: RabbitMQ 3.10 writes its registration half a
-    /// second late, and a broker killed before has confirmed messages in a log that it no longer knows.</summary>
+    /// <summary>How long to wait before publishing to a new queue. RabbitMQ 3.10 registers a queue half a second late,
+    /// and a broker that is killed before then loses the messages that it has confirmed.</summary>
     public TimeSpan NewQueueSettles { get; init; } = TimeSpan.FromSeconds(3);
 }
 
-/// <summary>Bytes that queues hold at the most; then they refuse, and the sender keeps what it has.</summary>
+/// <summary>The size limits of the queues, in bytes. A full queue rejects messages, and the sender keeps
+/// them.</summary>
 internal sealed record QueueSizes
 {
-    /// <summary>16 shards then hold 8 GiB: hours of a fleet's logs.</summary>
+    /// <summary>With this default, 16 shards hold 8 GiB, which is hours of a fleet's logs.</summary>
     public const long ShardDefault = 512L << 20;
 
-    /// <summary>A lane whose endpoint is down for long is meant to fill this one, not the shard.</summary>
+    /// <summary>The default size of a parked queue. During a long outage of an endpoint, its lane fills this queue
+    /// instead of the shard.</summary>
     public const long ParkedDefault = 2L << 30;
 
     public const long DeadLettersDefault = 512L << 20;
 
-    /// <summary>Notes of some hundred bytes, one a lane.</summary>
+    /// <summary>The size of the index of parked lanes, which has one note of a few hundred bytes for each
+    /// lane.</summary>
     public const long ParkedIndex = 16L << 20;
 
     public long Shard { get; init; } = ShardDefault;

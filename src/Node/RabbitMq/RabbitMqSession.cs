@@ -9,17 +9,18 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>One channel that consumes. Closed or lost, the broker gives what it had in hand to the next, in
-/// order.</summary>
+/// <summary>A consuming channel. When it is closed or lost, the broker redelivers its unacknowledged messages to the
+/// next consumer, in order.</summary>
 internal sealed class RabbitMqSession : IBrokerSession
 {
-    /// <summary>Type of messages by which a session finds out whether a queue is its own: not for readers.</summary>
+    /// <summary>The type of the marker messages with which a session checks that it is a queue's active consumer.
+    /// Readers never see them.</summary>
     public const string MarkType = "weir.mark";
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>While messages are in hand and no more come. Shorter than <see cref="BrokerLimits.LeaseMax"/>, so that
-    /// they can be sent.</summary>
+    /// <summary>How often the session's liveness is checked while it holds messages and none arrive. It is shorter than
+    /// <see cref="BrokerLimits.LeaseMax"/>, so that the held messages can still be pushed.</summary>
     private static readonly TimeSpan AskWithoutNewsEvery = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan MarkWaitMax = TimeSpan.FromSeconds(2);
@@ -29,23 +30,24 @@ internal sealed class RabbitMqSession : IBrokerSession
     private readonly Func<string, ReadOnlyMemory<byte>, CancellationToken, Task<PublishOutcome>> _mark;
     private readonly BrokerEvents _events;
     private readonly TimeProvider _time;
-    private readonly Channel<BrokerMessage> _delivered = Channel.CreateUnbounded<BrokerMessage>(); // by the prefetch
+    // bounded by the prefetch count
+    private readonly Channel<BrokerMessage> _delivered = Channel.CreateUnbounded<BrokerMessage>();
     private readonly AcknowledgementSender _acknowledgements;
-    private readonly ConcurrentDictionary<string, int> _unread = new(StringComparer.Ordinal); // of the queues consumed
+    private readonly ConcurrentDictionary<string, int> _unread = new(StringComparer.Ordinal); // by consumed queue
     private readonly ConcurrentDictionary<Guid, TaskCompletionSource> _marks = [];
     private readonly RestingSessions _resting;
-    private readonly Signal _toAsk = new(); // a message came or is to be read, or it is this session's turn
-    private readonly Signal _proved = new(); // or ended
+    private readonly Signal _toAsk = new(); // set when a liveness check is wanted
+    private readonly Signal _proved = new(); // set after a successful check, or when the session ends
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _proving;
     private long _provedAliveAt;
     private long _messagesRead;
-    private string? _notes; // the queue whose messages stay in hand, and are not counted there
+    private string? _notes; // the index queue, whose messages are held and not counted in _inHand
     private int _inHand; // read and not acknowledged
     private int _ended; // 1 once closed or lost
 
     /// <param name="mark">Publishes a mark to a queue.</param>
-    /// <param name="resting">Those of this node.</param>
+    /// <param name="resting">The idle sessions of this node.</param>
     public RabbitMqSession(
         IChannel channel, Func<string, ReadOnlyMemory<byte>, CancellationToken, Task<PublishOutcome>> mark,
         RestingSessions resting, BrokerEvents events, TimeProvider time)
@@ -96,7 +98,7 @@ internal sealed class RabbitMqSession : IBrokerSession
     {
         if (!_acknowledgements.TryAdd(message.Tag)) return;
         if (message.Queue != _notes) Interlocked.Decrement(ref _inHand);
-        // Given back only here: after a loss somebody may still be sending it.
+        // The buffer is returned only here, because after a lost session a writer may still be sending it.
         if (MemoryMarshal.TryGetArray(message.Body, out var body)) ArrayPool<byte>.Shared.Return(body.Array!);
     }
 
@@ -120,7 +122,8 @@ internal sealed class RabbitMqSession : IBrokerSession
     {
         try
         {
-            // Quorum queues know neither if-unused nor if-empty. This channel ends before another gets its queues.
+            // Quorum queues support neither if-unused nor if-empty. This channel closes before another one gets its
+            // queues.
             await _channel.QueueDeleteAsync(queue, ifUnused: false, ifEmpty: false, cancellationToken: cancel);
         }
         catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
@@ -148,7 +151,7 @@ internal sealed class RabbitMqSession : IBrokerSession
         _proved.Set();
         await _stop.CancelAsync();
         await _proving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _acknowledgements.StopAsync(); // what is done with must not go to the next
+        await _acknowledgements.StopAsync(); // so that finished messages are not redelivered
         if (isFirst)
         {
             using var late = new CancellationTokenSource(CloseTimeout, _time);
@@ -158,7 +161,7 @@ internal sealed class RabbitMqSession : IBrokerSession
             }
             catch (Exception fault) when (BrokerFault.IsOne(fault))
             {
-                // The connection ended first: closed either way.
+                // The connection ended first, which closed the channel too.
             }
         }
 
@@ -166,11 +169,11 @@ internal sealed class RabbitMqSession : IBrokerSession
         _stop.Dispose();
     }
 
-    /// <summary>There is nothing that another session might send too.</summary>
+    /// <summary>Whether the session is open and holds no message that another session might also send.</summary>
     private bool IsAtRest => Volatile.Read(ref _inHand) == 0 && Volatile.Read(ref _ended) == 0;
 
-    /// <summary>After a rest, the first message waits until the broker has proved that it still counts this session as
-    /// alive: the process may have stood still, and the message may be somebody else's by now.</summary>
+    /// <summary>Returns the next message. After an idle period, it first waits until the broker confirms that this
+    /// session is alive, because the process may have been paused, and the message reassigned.</summary>
     private async ValueTask<BrokerMessage> NextAsync(CancellationToken cancel)
     {
         while (true)
@@ -187,7 +190,8 @@ internal sealed class RabbitMqSession : IBrokerSession
         }
     }
 
-    /// <summary>Only who has a queue to itself gets what is put into it, and gets all that went before first.</summary>
+    /// <summary>Publishes a marker and waits for it. Only the queue's active consumer receives it, and only after all
+    /// earlier messages.</summary>
     private async ValueTask<bool> IsMarkedAsync(string queue, CancellationToken cancel)
     {
         var id = Guid.NewGuid();
@@ -210,8 +214,8 @@ internal sealed class RabbitMqSession : IBrokerSession
         }
     }
 
-    /// <summary>Asks the leader of each queue whether it still knows a consumer: the way of a message, there and
-    /// back.</summary>
+    /// <summary>Periodically checks that the leader of each queue still has a consumer. The round trip takes the same
+    /// path as a message.</summary>
     private async Task ProveAsync(CancellationToken cancel)
     {
         try
@@ -299,7 +303,7 @@ internal sealed class RabbitMqSession : IBrokerSession
             return Task.CompletedTask;
         }
 
-        /// <summary>The broker took the queue away.</summary>
+        /// <summary>Ends the session when the broker cancels the consumer.</summary>
         public override Task HandleBasicCancelAsync(
             string consumerTag, CancellationToken cancellationToken = default) =>
             session.EndedAsync($"the broker cancelled the consumer of {queue}");

@@ -2,19 +2,20 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Sessions that have nothing in hand. One after the other asks whether the broker still knows it, so that
-/// lost queues are noticed although nobody uses them.</summary>
+/// <summary>Tracks the sessions that hold no messages. They take turns checking that the broker still has their
+/// consumers, so that lost queues are noticed even when they are unused.</summary>
 internal sealed class RestingSessions(TimeProvider time)
 {
-    /// <summary>A broker that lost its majority lost it for all queues: any session notices it.</summary>
+    /// <summary>The interval between two checks. One session at a time is enough, because a broker that loses its
+    /// majority loses it for all queues.</summary>
     public static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
-    private readonly List<Signal> _all = []; // the first one is the next to ask
+    private readonly List<Signal> _all = []; // the first one checks next
     private readonly Signal _added = new();
 
-    /// <summary>Returns when the session has something to do, or when it is its turn to ask.</summary>
-    /// <param name="toAsk">Set in both cases.</param>
+    /// <summary>Waits until the session has work, or it is its turn to check.</summary>
+    /// <param name="toAsk">The signal that is set in both cases.</param>
     public async ValueTask RestAsync(Signal toAsk, CancellationToken cancel)
     {
         lock (_gate) _all.Add(toAsk);
@@ -29,7 +30,8 @@ internal sealed class RestingSessions(TimeProvider time)
         }
     }
 
-    /// <summary>One was lost: the others may be lost too.</summary>
+    /// <summary>Makes all idle sessions check now. Call it when one session is lost, because the others may be lost
+    /// too.</summary>
     public void AskAll()
     {
         lock (_gate) _all.ForEach(toAsk => toAsk.Set());

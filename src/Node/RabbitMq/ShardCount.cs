@@ -6,10 +6,10 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>The number of shards of a cluster, kept on the broker: the first node sets it, others must have the same.
-/// With another number a node would put fragments where no writer looks for them.</summary>
-/// <remarks>It is the length of a queue that holds nothing: arguments of queues are what a broker keeps and
-/// compares.</remarks>
+/// <summary>Checks the cluster's shard count, which is stored on the broker. The first node sets it, and all others
+/// must match it, or they would publish fragments to queues that no writer reads.</summary>
+/// <remarks>The count is stored as the <c>x-max-length</c> of an empty queue, because the broker keeps and compares
+/// queue arguments.</remarks>
 internal sealed partial class ShardCount(
     BrokerConnection connection, RabbitMqOptions options, BrokerEvents events, TimeProvider time)
 {
@@ -19,10 +19,10 @@ internal sealed partial class ShardCount(
     private Fault? _refusal;
     private bool _isAdmitted;
 
-    /// <summary>Why this node may not take part; null where it may, and as long as that is not known.</summary>
+    /// <summary>Why this node may not join the cluster. Null if it may, or if that is not known yet.</summary>
     public Fault? Refusal => Volatile.Read(ref _refusal);
 
-    /// <summary>Waits until this node may take part.</summary>
+    /// <summary>Waits until the broker has confirmed this node's shard count.</summary>
     public async ValueTask AdmittedAsync(CancellationToken cancel)
     {
         while (true)
@@ -33,7 +33,7 @@ internal sealed partial class ShardCount(
         }
     }
 
-    /// <summary>Asks on each connection, and again while the answer is no.</summary>
+    /// <summary>Checks the count on each new connection, and repeats the check while it differs.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         for (; ; await Task.Delay(AskAgainAfter, time, cancel))
@@ -52,7 +52,7 @@ internal sealed partial class ShardCount(
             }
             catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
             {
-                // The connection ended; it says so itself.
+                // The connection has ended, which BrokerConnection reports.
             }
         }
     }
@@ -74,7 +74,7 @@ internal sealed partial class ShardCount(
             .With("unknown", !found.Success).With("shards", options.Shards).With("queue", options.ShardCountQueue);
     }
 
-    /// <returns>What the broker says; null where the number is the same.</returns>
+    /// <returns>The broker's error text, or null if the shard count matches.</returns>
     private async ValueTask<string?> DifferenceAsync(IConnection open, CancellationToken cancel)
     {
         var settings = new Dictionary<string, object?>
