@@ -16,7 +16,8 @@ internal sealed class CollectorException(FaultKind kind, string server, string e
     public Fault Fault { get; } = kind.Create(server).With("error", error);
 }
 
-/// <summary>Speaks with a server of remote configurations, by the Connect protocol: each call is one POST.</summary>
+/// <summary>A client of a remote configuration server. It uses the Connect protocol, in which each call is one
+/// POST.</summary>
 internal sealed class CollectorClient(TimeProvider time) : IDisposable
 {
     /// <summary>Set by a <c>weir serve-config</c> that looks for a host's file under both forms of its name.</summary>
@@ -24,7 +25,7 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
 
     private const string MediaType = "application/proto";
 
-    // A server's page of errors is no message for an operator.
+    // The length at which a server's error message is cut, so that operators do not get a whole error page.
     private const int ReasonMax = 500;
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
@@ -35,17 +36,19 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
     public bool ServerTriesShortName { get; private set; }
 
     /// <summary>Reads a route of the server that is not part of the protocol.</summary>
-    /// <exception cref="CollectorException">There is no answer; says why, without credentials.</exception>
+    /// <exception cref="CollectorException">The request failed. The message contains no credentials.</exception>
     public Task<(HttpStatusCode Status, byte[] Body)> GetAsync(
         RemotecfgOptions options, string route, CancellationToken cancel) =>
         SendAsync(options, route, message: null, (answer, bytes) => (answer.StatusCode, bytes), cancel);
 
-    /// <exception cref="CollectorException">It was not taken; says why, without credentials.</exception>
+    /// <exception cref="CollectorException">The registration failed or was rejected. The message contains no
+    /// credentials.</exception>
     public async Task RegisterAsync(
         RemotecfgOptions options, CollectorRegistration registration, CancellationToken cancel) =>
         await CallAsync(options, "RegisterCollector", CollectorMessages.Write(registration), cancel);
 
-    /// <exception cref="CollectorException">There is no answer; says why, without credentials.</exception>
+    /// <exception cref="CollectorException">The request failed or was rejected. The message contains no
+    /// credentials.</exception>
     public async Task<CollectorAnswer> AskAsync(
         RemotecfgOptions options, CollectorRequest request, CancellationToken cancel)
     {
@@ -57,10 +60,11 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
 
     public void Dispose() => _client.Dispose();
 
-    /// <summary>The server as it may be shown.</summary>
+    /// <summary>Returns the server's URL without secrets, for messages.</summary>
     public static string Shown(RemotecfgOptions options) => new DisplayUrl(GetBaseUrl(options)).ToString();
 
-    /// <summary>For requests, and as the key of the stored copy. Its path can contain a secret.</summary>
+    /// <summary>Returns the URL for requests, which is also the key of the stored copy. Its path can contain a
+    /// secret.</summary>
     public static string GetBaseUrl(RemotecfgOptions options) => HttpAddress.Parse(options.Url)
         .GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
 
@@ -123,7 +127,8 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         }
     }
 
-    /// <summary>What the server says itself, where it speaks the protocol.</summary>
+    /// <summary>Returns the server's own error message if it sent a Connect error, and otherwise the HTTP
+    /// reason.</summary>
     private static (string Reason, bool HasNoFile) ReadError(HttpResponseMessage answer, byte[] body)
     {
         if (answer.StatusCode == HttpStatusCode.OK) return ("with an unexpected protocol", false);
@@ -140,7 +145,7 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         }
         catch (JsonException)
         {
-            // Something between node and server has answered.
+            // The body is not a Connect error, so it probably comes from a proxy.
         }
 
         return (answer.ReasonPhrase ?? "", false);

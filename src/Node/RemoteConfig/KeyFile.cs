@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 
 namespace Weir.Node.RemoteConfig;
 
-/// <summary>Reads keys of signatures: ECDSA, in PEM format.</summary>
+/// <summary>Reads the ECDSA keys for signing and verifying configurations, in PEM format.</summary>
 internal static class KeyFile
 {
     private const string PublicLabel = "PUBLIC KEY";
 
-    /// <summary>Why a file cannot say whom to trust; null: it can.</summary>
+    /// <summary>Returns why a public key file is unusable, or null if it is usable.</summary>
     public static string? ProblemOf(string path)
     {
         try
@@ -21,8 +21,8 @@ internal static class KeyFile
         }
     }
 
-    /// <returns>All public keys of the file: while a key is replaced, the old and the new one count.</returns>
-    /// <exception cref="IOException">It cannot be read, or has none.</exception>
+    /// <returns>All public keys in the file. During a key rotation, both the old and the new key are valid.</returns>
+    /// <exception cref="IOException">The file cannot be read, or has no valid public key.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
     public static IReadOnlyList<ECDsa> ReadPublic(string path)
     {
@@ -38,7 +38,7 @@ internal static class KeyFile
         return keys.Count > 0 ? keys : throw Unusable(path, "no key was found");
     }
 
-    /// <exception cref="IOException">It cannot be read, or has no private key.</exception>
+    /// <exception cref="IOException">The file cannot be read, or has no private key.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
     public static ECDsa ReadPrivate(string path)
     {

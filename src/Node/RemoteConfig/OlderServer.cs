@@ -5,9 +5,10 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.RemoteConfig;
 
-/// <summary>Gets a host with a dotted name its own file from a <c>weir serve-config</c> up to 0.11.0. Such a server
-/// tries only the name that it is sent, but it lists its files, so the node sends the name that has one.</summary>
-/// <remarks>For one loop, and one server.</remarks>
+/// <summary>Lets a host with a dotted name get its own file from a <c>weir serve-config</c> up to 0.11.0. Such a server
+/// tries only the name that it is sent, but it lists its files, so the node sends the form of its name that has a
+/// file.</summary>
+/// <remarks>An instance serves one server, and is not thread-safe.</remarks>
 internal sealed class OlderServer(CollectorClient client)
 {
     private const string ListRoute = "/api/v1/rollout";
@@ -15,10 +16,12 @@ internal sealed class OlderServer(CollectorClient client)
     private List<string>? _files;
     private bool _hasNoList;
 
-    /// <summary>Another kind of server may have taken over the address. Call it before a registration.</summary>
+    /// <summary>Forgets that the server has no file list, because another kind of server may now have the address. Call
+    /// it before a registration.</summary>
     public void CheckAgain() => _hasNoList = false;
 
-    /// <summary>Call it after the registration, whose response tells a newer server from others.</summary>
+    /// <summary>Shortens the host name attribute if an older server needs that. Call it after the registration, whose
+    /// response identifies a newer server.</summary>
     /// <returns>The attributes to send.</returns>
     /// <exception cref="CollectorException">The server is too busy to list its files.</exception>
     public async Task<IReadOnlyDictionary<string, string>> AdaptAsync(
@@ -33,8 +36,8 @@ internal sealed class OlderServer(CollectorClient client)
         return given == wanted ? attributes : FileSelection.ShortenHost(attributes);
     }
 
-    /// <summary>Keeps the last list after a failure. A server of another vendor may fail on this route for ever, so
-    /// that does not stop the poll.</summary>
+    /// <summary>Reads the server's file list, and keeps the last one after a failure. Another vendor's server may
+    /// always fail on this route, so a failure does not stop the poll.</summary>
     private async Task ReadListAsync(RemotecfgOptions options, CancellationToken cancel)
     {
         (HttpStatusCode Status, byte[] Body) answer;

@@ -7,25 +7,26 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RemoteConfig;
 
-/// <summary>Where a node gets its configuration from.</summary>
-/// <param name="Urls">Of the same file; the first that answers counts.</param>
-/// <param name="Interval">How often they are asked whether it has changed.</param>
+/// <summary>The URLs from which a node fetches its configuration.</summary>
+/// <param name="Urls">Alternative URLs of the same file. The first that responds is used.</param>
+/// <param name="Interval">How often the file is polled for changes.</param>
 internal sealed record ConfigurationServer(IReadOnlyList<string> Urls, TimeSpan Interval)
 {
-    /// <summary>The file must be signed with one of its keys; "" where it need not be.</summary>
+    /// <summary>The file with the public keys, one of which must have signed the configuration, or "" if no signature
+    /// is required.</summary>
     public string PublicKeyFile { get; init; } = "";
 
-    /// <summary>Whether a path on the command line is one.</summary>
+    /// <summary>Whether the PATH on the command line is an HTTP or HTTPS URL.</summary>
     public static bool IsUrl(string? path) => path is not null
         && (path.StartsWith("http://", StringComparison.Ordinal) || path.StartsWith("https://", StringComparison.Ordinal));
 
-    /// <summary>The first one without credentials and query.</summary>
+    /// <summary>The first URL without credentials and query, for messages.</summary>
     public string Shown => new DisplayUrl(HttpAddress.Parse(Urls[0]).AbsoluteUri).Brief;
 }
 
-/// <summary>Keeps a file as a server has it. While no server answers, or what they have does not load, the last good
-/// one stays.</summary>
-/// <param name="path">Of the copy that the node runs.</param>
+/// <summary>Keeps a local copy of a configuration file on a server. If no server responds, or the new file does not
+/// load, the last good copy stays in use.</summary>
+/// <param name="path">The path of the local copy, which the node runs.</param>
 internal sealed class RemoteConfiguration(
     ConfigurationServer server, string path, IProcessLog log, TimeProvider time) : IDisposable
 {
@@ -37,15 +38,15 @@ internal sealed class RemoteConfiguration(
     private readonly string _before = path + ".before";
     private string _tag = "";
     private string _refused = "";
-    private bool _isNew = File.Exists(path + ".before"); // a node that was killed did not settle it
+    private bool _isNew = File.Exists(path + ".before"); // left if a node was killed before Settle
 
-    /// <summary>Why the newest file is not to be trusted; null: it is.</summary>
+    /// <summary>Why the newest file failed the signature check, or null if it is trusted.</summary>
     public string? Distrust { get; private set; }
 
     public void Dispose() => _text.Dispose();
 
-    /// <summary>Asks for the file before the start.</summary>
-    /// <returns>False: there is neither an answer nor a copy.</returns>
+    /// <summary>Fetches the file before the node starts.</summary>
+    /// <returns>False if there is neither a usable response nor a local copy.</returns>
     public async Task<bool> IsThereAsync(CancellationToken cancel)
     {
         await FetchAsync(cancel);
@@ -56,8 +57,9 @@ internal sealed class RemoteConfiguration(
         return false;
     }
 
-    /// <summary>Asks for the file, and puts a new one in the place of the copy until <see cref="Settle"/>.</summary>
-    /// <returns>False: there is nothing new to load or to tell.</returns>
+    /// <summary>Fetches the file. A new version replaces the local copy provisionally, until
+    /// <see cref="Settle"/>.</summary>
+    /// <returns>False if there is nothing new to load or to report.</returns>
     public async Task<bool> FetchAsync(CancellationToken cancel)
     {
         var problems = new List<string>();
@@ -84,8 +86,9 @@ internal sealed class RemoteConfiguration(
         return false;
     }
 
-    /// <summary>What was new has been loaded: it is the last good one now, or that comes back.</summary>
-    /// <returns>False: that came back.</returns>
+    /// <summary>Concludes the load of a new version: keeps it as the last good copy if it loaded, and otherwise
+    /// restores the previous copy.</summary>
+    /// <returns>False if the previous copy was restored.</returns>
     public bool Settle(bool isGood)
     {
         if (!_isNew) return true;
@@ -107,10 +110,10 @@ internal sealed class RemoteConfiguration(
         return true;
     }
 
-    /// <summary>Has the node load what is new, until cancelled.</summary>
+    /// <summary>Polls the server, and calls <paramref name="load"/> after each change, until cancelled.</summary>
     public async Task FollowAsync(Func<CancellationToken, Task> load, CancellationToken cancel)
     {
-        if (Distrust is not null) await load(cancel); // which tells it
+        if (Distrust is not null) await load(cancel); // the reload reports the rejection
         while (true)
         {
             await Task.Delay(server.Interval, time, cancel);
@@ -130,7 +133,7 @@ internal sealed class RemoteConfiguration(
 
         var wasRefused = _refused.Length > 0;
         (_refused, Distrust) = ("", null);
-        // Loaded once more, so that nobody reads of the refused one any longer.
+        // If a rejected file has reverted to the running one, reload once more to clear the reported error.
         if (File.Exists(path) && text == File.ReadAllText(path)) return wasRefused;
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         if (File.Exists(path) && !_isNew) WholeFile.ReplaceBytes(_before, File.ReadAllBytes(path), WholeFile.Private);

@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.RemoteConfig;
 
-/// <summary>How the remote configuration does, under the names that Alloy has for it.</summary>
+/// <summary>The metrics of <c>remotecfg</c>, with the same names as in Alloy.</summary>
 internal sealed class RemotecfgMetrics(MetricRegistry metrics, TimeProvider time)
 {
     private readonly Metric _isLoaded = metrics.Gauge(
@@ -17,7 +17,7 @@ internal sealed class RemotecfgMetrics(MetricRegistry metrics, TimeProvider time
     private readonly Metric _failures = metrics.Counter(
         "remotecfg_load_failures_total", "Remote configurations that could not be fetched or loaded.").With();
 
-    /// <summary>Null: none was taken over.</summary>
+    /// <summary>When a remote configuration was last loaded, or null if none was.</summary>
     public DateTimeOffset? TakenAt { get; private set; }
 
     public void Asked() => _attempts.Increment();

@@ -11,7 +11,7 @@ public sealed record RemotecfgOptions : IValidated
 {
     public const string BlockName = "remotecfg";
 
-    /// <summary>What Weir says of every node begins with it.</summary>
+    /// <summary>The prefix of the attributes that Weir adds for every node.</summary>
     public const string Reserved = "collector.";
 
     /// <summary>URL of the server. When it is empty, nothing is fetched.</summary>

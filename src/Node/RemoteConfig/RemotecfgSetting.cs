@@ -11,24 +11,22 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RemoteConfig;
 
-/// <summary>What the admin endpoint shows of a remote configuration.</summary>
-/// <param name="Url">Without credentials.</param>
-/// <param name="Hash">Of the newest configuration, as the server names it.</param>
-/// <param name="InForceSince">When the one that runs was taken over; null: none runs.</param>
-/// <param name="Refused">Why the newest does not run; "" where it does.</param>
+/// <summary>The status of <c>remotecfg</c> in the admin API.</summary>
+/// <param name="Url">The server's URL without credentials.</param>
+/// <param name="Hash">The server's hash of the newest configuration.</param>
+/// <param name="InForceSince">When the running remote configuration was loaded, or null if none is running.</param>
+/// <param name="Refused">Why the newest configuration was rejected, or "" if it is running.</param>
 internal sealed record RemotecfgStatus(string Url, string Hash, DateTimeOffset? InForceSince, string Refused);
 
-/// <summary>
-/// Asks a server for components and lets them run. While no server answers, or what it gives does not work, the last
-/// good ones run on; after a restart too.
-/// </summary>
-/// <remarks>At the start nothing waits for the server: the node's own components run first.</remarks>
+/// <summary>Runs <c>remotecfg</c>: fetches components from a server and runs them. If the server is unreachable or its
+/// configuration fails, the last good components keep running, also after a restart.</summary>
+/// <remarks>The start does not wait for the server, so the node's own components run first.</remarks>
 internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 {
-    // A server that changes its mind all the time must not keep the node busy.
+    // The least time between two polls, so that a constantly changing configuration cannot keep the node busy.
     private static readonly TimeSpan GapMin = TimeSpan.FromSeconds(1);
 
-    // The server is to show what is wrong, not all of it.
+    // The most characters of error text that are reported to the server.
     private const int ErrorMax = 4096;
 
     private readonly NodeFacts _node;
@@ -39,7 +37,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     private volatile bool _triesAgain;
     private volatile RemotecfgStatus? _status;
 
-    // Of the loop alone.
+    // Only the polling loop uses the following fields.
     private (string Server, string Id) _asked;
     private OlderServer _olderServer;
     private string? _inForce;
@@ -61,7 +59,8 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 
     public override object? Status => _status;
 
-    /// <summary>What was refused may work now: a port is free, or a file is there.</summary>
+    /// <summary>Retries a rejected configuration after a reload, because a port may now be free or a file may now
+    /// exist.</summary>
     public override void Reloaded()
     {
         _triesAgain = true;
@@ -126,7 +125,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         }
         catch (CollectorException failed)
         {
-            _isRegistered = false; // it may have lost what it knew
+            _isRegistered = false; // the server may have lost the registration
             _metrics.Failed();
             _metrics.Settled(false);
             var fault = failed.Fault.With(_inForce is null ? "idle" : "cached", true);
@@ -136,7 +135,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         _status = new RemotecfgStatus(CollectorClient.Shown(options), _hash, _metrics.TakenAt, _error);
     }
 
-    /// <returns>Null: nothing has changed.</returns>
+    /// <returns>Null if the configuration is unchanged.</returns>
     private async Task<CollectorAnswer?> AskAsync(RemotecfgOptions options, string id, CancellationToken cancel)
     {
         var hostName = HostName.Read(_node.HostNameForm).Value;
@@ -164,7 +163,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         return answer.IsUnchanged ? null : answer;
     }
 
-    /// <summary>Runs what the server gives, or keeps what runs.</summary>
+    /// <summary>Loads the server's configuration. If that fails, the running one is kept.</summary>
     private async Task TakeAsync(CollectorAnswer answer, LastGoodCopy copy, CancellationToken cancel)
     {
         var before = (_hash, _outcome, _error);
@@ -177,7 +176,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         _outcome = errors.Count == 0 ? ConfigurationOutcome.Applied : ConfigurationOutcome.Failed;
         _refused = errors.Count == 0 ? null : answer;
         if (errors.Count == 0) await KeepAsync(copy, answer.Content, cancel);
-        if (before != (_hash, _outcome, _error)) _wake.Pulse(); // the server learns at once what became of it
+        if (before != (_hash, _outcome, _error)) _wake.Pulse(); // report the outcome to the server at once
     }
 
     private async Task<IReadOnlyList<string>> RunAsync(string text, CancellationToken cancel)
@@ -230,7 +229,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         }
     }
 
-    /// <summary>There is no server any more: what it gave ends.</summary>
+    /// <summary>Stops the remote components after <c>url</c> has been removed.</summary>
     private async Task LeaveAsync(CancellationToken cancel)
     {
         if (_inForce is { Length: > 0 }) await RunAsync("", cancel);

@@ -5,7 +5,7 @@ using Weir.Routing.Configuration.Promtail;
 
 namespace Weir.Node.RemoteConfig;
 
-/// <summary><c>weir sign-config</c>: puts a signature into the last line of configurations.</summary>
+/// <summary><c>weir sign-config</c>: appends a signature to configuration files as their last line.</summary>
 internal static class SignConfigCommand
 {
     public static Command Create()

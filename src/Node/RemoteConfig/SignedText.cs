@@ -3,10 +3,9 @@ using System.Text;
 
 namespace Weir.Node.RemoteConfig;
 
-/// <summary>
-/// A configuration with a signature in its last line, as a comment: <c>// weir-signature: …</c>, in YAML with <c>#</c>.
-/// So any server can give it, the two never part, and who does not know signatures reads past it.
-/// </summary>
+/// <summary>Signs and verifies configurations. The signature is a comment in the last line: <c>// weir-signature:
+/// …</c>, or with <c>#</c> in YAML. So any server can serve the file, the signature cannot be separated from it, and
+/// other programs ignore it.</summary>
 /// <remarks>ECDSA with SHA-256 over all bytes before that line; the signature is DER in Base64, as openssl makes
 /// it.</remarks>
 internal static class SignedText
@@ -17,8 +16,8 @@ internal static class SignedText
 
     private const DSASignatureFormat Format = DSASignatureFormat.Rfc3279DerSequence;
 
-    /// <summary>Signs a text. A signature that it has is replaced.</summary>
-    /// <param name="comment">What a comment begins with.</param>
+    /// <summary>Signs a text, and replaces any existing signature.</summary>
+    /// <param name="comment">The characters that start a comment in the file's syntax.</param>
     public static string Sign(string text, string comment, ECDsa key)
     {
         var content = Part(text).Content;
@@ -29,9 +28,9 @@ internal static class SignedText
 
     public static bool IsSigned(string text) => Part(text).Signature is not null;
 
-    /// <summary>Why a text is not to be trusted; null: one of the keys has signed it.</summary>
-    /// <param name="keyFile">Holds public keys, and is read each time: keys are replaced. "": everything is
-    /// trusted.</param>
+    /// <summary>Returns why a text cannot be trusted, or null if one of the keys has signed it.</summary>
+    /// <param name="keyFile">The file with the public keys. It is read each time, because keys can be rotated. If it is
+    /// "", every text is trusted.</param>
     public static string? ProblemOf(string text, string keyFile)
     {
         if (keyFile.Length == 0) return null;
@@ -50,7 +49,7 @@ internal static class SignedText
         }
     }
 
-    /// <returns>No signature where the last line is none.</returns>
+    /// <returns>The content and the signature, which is null if the last line is not a signature.</returns>
     private static (string Content, string? Signature) Part(string text)
     {
         var end = text.AsSpan().TrimEnd("\r\n");

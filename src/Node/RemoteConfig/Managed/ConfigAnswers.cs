@@ -7,8 +7,9 @@ namespace Weir.Node.RemoteConfig.Managed;
 /// <summary>The body of an apply, a rollback, a pause or a resume.</summary>
 /// <param name="Files">For an apply: texts by file name.</param>
 /// <param name="Revision">For a rollback: its target; null for the previous revision.</param>
-/// <param name="User">As the client states it. The history also records the token.</param>
-/// <param name="Yes">Null from the command of 0.3.0, which handles <c>--yes</c> itself.</param>
+/// <param name="User">The user name that the client claims. The history also records the token.</param>
+/// <param name="Yes">The value of <c>--yes</c>. Null if the client is version 0.3.0, which handles that flag
+/// itself.</param>
 internal sealed record ConfigChange(
     Dictionary<string, string>? Files = null, double TrialSeconds = ConfigChange.TrialSecondsDefault,
     string? Revision = null, string? User = null, bool? Yes = null, IReadOnlyList<string>? Canary = null,
@@ -28,7 +29,8 @@ internal sealed record PauseEntry(DateTimeOffset Time, bool IsPaused, string Aut
 
 /// <summary>An entry of <c>weir config history</c>.</summary>
 /// <param name="Action"><c>apply</c> or <c>rollback</c>.</param>
-/// <param name="State">A paused rollout is still running.</param>
+/// <param name="State">One of <see cref="Running"/>, <see cref="Complete"/> and <see cref="RolledBack"/>. A paused
+/// rollout counts as running.</param>
 internal sealed record RolloutEntry(
     long Number, DateTimeOffset Time, string Action, string Revision, string PreviousRevision, string Author,
     string State, string Reason, string Code = "", bool IsPaused = false, int MaxFailures = 0,
@@ -48,7 +50,8 @@ internal sealed record RolloutEntry(
 }
 
 /// <param name="State">One of <see cref="States"/>.</param>
-/// <param name="Revision">"" for the host's local configuration; "unknown" if only the inventory knows of it.</param>
+/// <param name="Revision">"" for the host's local configuration, or "unknown" if the host is known only from the
+/// inventory.</param>
 internal sealed record HostRevision(
     string Id, string Name, string State, string Revision, string File, string Detail, string Code = "",
     string Remedy = "", IReadOnlyList<string>? Commands = null)
@@ -56,7 +59,7 @@ internal sealed record HostRevision(
     public const string Failed = "failed", Trial = "trial", Pending = "pending", Current = "current";
     public const string Declined = "declined";
 
-    /// <summary>In the order in which hosts are listed.</summary>
+    /// <summary>All states, in the order in which hosts are listed.</summary>
     public static readonly string[] States =
         [Failed, Declined, Trial, Pending, "unknown", "offline", Current, "unmanaged", "older"];
 
@@ -88,9 +91,10 @@ internal sealed record HostRevision(
 }
 
 /// <summary>The answer of <c>/api/v1/config</c>.</summary>
-/// <param name="Rollout">The latest one; null before the first apply.</param>
+/// <param name="Rollout">The latest rollout, or null before the first apply.</param>
 /// <param name="Counts">All hosts by state, including those that are not listed.</param>
-/// <param name="SupportsControls">False from a writer of 0.3.0, which would ignore them.</param>
+/// <param name="SupportsControls">Whether the writer supports the rollout controls, such as <c>--canary</c>. Version
+/// 0.3.0 would ignore them.</param>
 internal sealed record ConfigStatus(
     RolloutEntry? Rollout, Dictionary<string, int> Counts, IReadOnlyList<HostRevision> Hosts,
     bool SupportsControls = false)

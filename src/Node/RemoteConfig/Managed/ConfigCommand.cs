@@ -16,7 +16,8 @@ internal static class ConfigCommand
     public delegate Task<bool> Review(
         AdminClient client, Revision revision, TimeSpan sampleMax, CancellationToken cancel);
 
-    /// <param name="plan">This and <paramref name="review"/> come from a folder that depends on this one.</param>
+    /// <param name="plan">The <c>plan</c> subcommand. It and <paramref name="review"/> are passed in because their
+    /// folder depends on this one.</param>
     public static Command Create(Command plan, Review review) =>
         new("config", "Plan, apply and roll back the configuration of managed hosts.")
         {

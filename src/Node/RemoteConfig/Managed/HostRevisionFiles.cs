@@ -23,10 +23,10 @@ internal sealed class HostRevisionFiles(string folder)
     private readonly string _leftovers = Path.Combine(folder, "revision-leftovers");
     private readonly string _consent = Path.Combine(folder, "revision-consent");
 
-    /// <summary>The host had no lines to plan its revision with, and none has passed it since.</summary>
+    /// <summary>Whether the revision was planned without any lines, and no line has passed through it since.</summary>
     public bool IsUntested => File.Exists(_untested);
 
-    /// <returns>An empty order before the first revision.</returns>
+    /// <returns>The last good revision, or an empty one before the first.</returns>
     public RunRevision ReadGood()
     {
         if (!File.Exists(_good)) return new RunRevision();

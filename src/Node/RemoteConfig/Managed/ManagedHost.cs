@@ -19,7 +19,7 @@ internal sealed record RevisionForecast(Fault? Objection, bool HasLines)
 
 /// <summary>Connects a <see cref="ManagedHost"/> to the running node.</summary>
 /// <param name="LoadAsync">Loads <see cref="ManagedHost.File"/>, and returns the errors.</param>
-/// <param name="Report">Sends the host's state to the writers.</param>
+/// <param name="Report">A callback that sends the host's state to the writers.</param>
 internal sealed record ManagedNode(
     Func<CancellationToken, Task<IReadOnlyList<string>>> LoadAsync,
     Func<RunRevision, CancellationToken, Task<RevisionForecast>> ForecastAsync, RevisionTrial Trial, Action Report);
@@ -30,7 +30,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
 {
     public const string Id = "cluster.revision";
 
-    /// <summary>These concern one host, and say nothing about the revision on others.</summary>
+    /// <summary>The faults with which a host declines a revision. They concern only this host, and say nothing about
+    /// the revision on others.</summary>
     private static readonly FaultKind[] Refusals =
         [RolloutFaults.StopsDelivery, RolloutFaults.Unreadable, RolloutFaults.PlanFailed];
 
@@ -118,7 +119,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         }
     }
 
-    /// <summary>Accepts an order. The coordinator repeats it until the host's state shows the outcome.</summary>
+    /// <summary>Accepts an order to run a revision. The coordinator repeats it until the host's state shows the
+    /// outcome.</summary>
     public ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
     {
         var order = request.RunRevision;
@@ -216,7 +218,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         var forecast = (hasTrial || needsConsent) && order.File.Length > 0
             ? await node.ForecastAsync(order, cancel) : new RevisionForecast(null, HasLines: false);
         var expectsData = await measuring && forecast.Objection is null;
-        // A quiet moment does not refute a plan that had lines.
+        // A sample without lines does not overturn an earlier objection that was based on lines.
         var isStillDeclined = refusal?.Fault.Kind == RolloutFaults.StopsDelivery && !forecast.IsConclusive;
         var objection = isStillDeclined ? refusal!.Fault : forecast.Objection;
         if (needsConsent && objection is not null)
@@ -246,7 +248,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
 
     private async Task KeepAsync(RunRevision order, DropWatch? watch)
     {
-        _consent.NoteRun(_good); // 0.4.0 did not record it
+        _consent.NoteRun(_good); // version 0.4.0 did not record the running revision
         _consent.NoteRun(order);
         await files.StoreConsentAsync(_consent);
         if (watch is { IsOver: false }) await files.MarkUntestedAsync();

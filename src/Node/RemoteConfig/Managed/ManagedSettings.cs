@@ -6,8 +6,8 @@ namespace Weir.Node.RemoteConfig.Managed;
 
 /// <summary>A host's local opt-in to configuration from the cluster. Null means that a setting was not given.</summary>
 /// <param name="Managed">The value of <c>--cluster.managed</c>.</param>
-/// <param name="Attributes">Select the host's file in a revision.</param>
-/// <param name="PublicKeyFile">Files must be signed with one of its keys.</param>
+/// <param name="Attributes">The attributes that select the host's file in a revision.</param>
+/// <param name="PublicKeyFile">If set, revisions must be signed with one of the public keys in this file.</param>
 internal sealed record ManagedSettings(
     bool? Managed = null, Dictionary<string, string>? Attributes = null, string? PublicKeyFile = null)
 {

@@ -16,7 +16,8 @@ internal static class RevisionCheck
     private static readonly string[] Destinations =
         ["loki.write", "prometheus.remote_write", "otelcol.exporter.otlp", "otelcol.exporter.otlphttp"];
 
-    /// <summary>Reads no file and no environment variable: those of the hosts are unknown here.</summary>
+    /// <summary>Validates a revision. It reads no local file or environment variable, because those of the hosts are
+    /// unknown here.</summary>
     /// <param name="isDefined">Whether a writer has a destination; null skips that check.</param>
     /// <returns>Rendered errors, each with its place; empty if the revision is valid.</returns>
     public static List<string> FindErrors(Revision revision, Func<string, bool>? isDefined = null)
@@ -45,7 +46,7 @@ internal static class RevisionCheck
             || Enum.GetValues<OtlpSignal>().Any(signal => isDefined(OtlpSignals.DestinationOf(id, signal)));
     }
 
-    /// <summary>Finds the files that the hosts need: missing ones, and those without a required signature.</summary>
+    /// <summary>Reports the files that live hosts need, but that are missing or lack a required signature.</summary>
     public static IEnumerable<string> FindHostErrors(Revision revision, IEnumerable<Member> members)
     {
         var hosts = members.Where(host => host is { IsLive: true, State.Managed: not null });

@@ -8,7 +8,7 @@ namespace Weir.Node.RemoteConfig.Managed;
 internal static class RevisionFolder
 {
     /// <param name="path">A folder of <c>*.alloy</c> files. Subfolders and hidden files are ignored.</param>
-    /// <exception cref="IOException">It is missing, empty, too large or not text.</exception>
+    /// <exception cref="IOException">The folder is missing, empty or too large, or a file is not text.</exception>
     /// <exception cref="UnauthorizedAccessException">This user cannot read it.</exception>
     public static Revision Read(string path)
     {

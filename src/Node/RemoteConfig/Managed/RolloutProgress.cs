@@ -113,7 +113,7 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
             : status.Counts.ContainsKey(HostRevision.Pending) && !ended.IsPaused ? ExitCodes.Undecided : ExitCodes.Done;
     }
 
-    /// <summary>Retries, because writers may restart during a rollout.</summary>
+    /// <summary>Fetches the rollout's status. It retries, because writers may restart during a rollout.</summary>
     private async Task<(ConfigStatus, RolloutEntry)> PollAsync(RolloutEntry started, CancellationToken cancel)
     {
         var problem = "the writer does not know this rollout";

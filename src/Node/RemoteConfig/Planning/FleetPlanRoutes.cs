@@ -23,7 +23,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
 
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A command waits for 100 s.</summary>
+    /// <summary>The time limit of a plan. It is below the 100 s for which a command waits.</summary>
     private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(90);
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, async context =>

@@ -22,7 +22,7 @@ internal sealed class HostPlan
 
     public long LinesSeen { get; set; }
 
-    /// <summary>By the name that the running configuration gives to the service.</summary>
+    /// <summary>The tallies, by each service's name in the running configuration.</summary>
     public Dictionary<string, ServiceTally> Services { get; set; } = [];
 
     /// <summary>Why the host needs consent to load the candidate; null if it does not. Not serialized.</summary>
@@ -33,7 +33,7 @@ internal sealed class HostPlan
 
     public void Warn(string code, string message) => Warnings.Add(new PlanWarning(code, message, []));
 
-    /// <summary>Adds the service if it is new.</summary>
+    /// <summary>Returns the tally of a service, and adds one if the service is new.</summary>
     public ServiceTally GetService(string name)
     {
         name = TextTable.Shorten(name, PlanLimits.ValueLengthMax);
@@ -42,7 +42,8 @@ internal sealed class HostPlan
     }
 }
 
-/// <summary>A service under both configurations. Counts are scaled from the sampled lines to all lines seen.</summary>
+/// <summary>The output of one service under the running configuration and under the candidate. Counts are scaled from
+/// the sampled lines to all lines seen.</summary>
 internal sealed class ServiceTally
 {
     public OutputTally Before { get; set; } = new();
@@ -56,7 +57,7 @@ internal sealed class ServiceTally
 
     public HashSet<string> DroppedBy { get; set; } = [];
 
-    /// <summary>At most one of each kind.</summary>
+    /// <summary>Example lines, at most one of each kind.</summary>
     public List<PlanExample> Examples { get; set; } = [];
 
     public void Add(ServiceTally other)

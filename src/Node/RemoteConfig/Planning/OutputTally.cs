@@ -19,7 +19,7 @@ internal sealed class OutputTally
 
     public long LinesSampled { get; set; }
 
-    /// <summary>Hashes, so that a stream that several hosts share counts once.</summary>
+    /// <summary>The hashes of the streams, so that a stream that several hosts share counts once.</summary>
     public HashSet<ulong> Streams { get; set; } = [];
 
     public Dictionary<string, HashSet<string>> Labels { get; set; } = [];

@@ -8,16 +8,17 @@ internal static class PlanLimits
     /// <summary>The sample of <c>weir config apply</c>, and of each host before its trial.</summary>
     public const int ReviewSeconds = 2;
 
-    /// <summary>Together with <see cref="EvaluationMax"/>, less than the 100 s that a command waits.</summary>
+    /// <summary>The longest sample. Together with <see cref="EvaluationMax"/>, it stays below the 100 s for which a
+    /// command waits.</summary>
     public const int SampleSecondsMax = 60;
 
-    /// <summary>Plans that run on one node at a time.</summary>
+    /// <summary>The most plans that may run on one node at a time.</summary>
     public const int ConcurrentMax = 3;
 
     public const int SampledHostsDefault = 20;
     public const int SampledHostsMax = 200;
 
-    /// <summary>Further services are added up as one.</summary>
+    /// <summary>The most services that are reported separately. Further services are added up as one.</summary>
     public const int ServicesMax = 200;
 
     /// <summary>Label names per service. Loki accepts 15 per stream by default.</summary>

@@ -10,7 +10,7 @@ namespace Weir.Node.RemoteConfig.Planning;
 /// <summary>The body of both plan routes.</summary>
 /// <param name="Files">Texts by file name.</param>
 /// <param name="Hosts">How many hosts to sample.</param>
-/// <param name="Proof">For one node; it shows that the caller may configure it.</param>
+/// <param name="Proof">Only for the plan of one node. It proves that the caller may configure that node.</param>
 /// <param name="SampleSecondsMax">How long a host may repeat its sample while the candidate drops all of it.</param>
 internal sealed record PlanRequest(
     Dictionary<string, string> Files, double SampleSeconds = PlanLimits.SampleSecondsDefault,

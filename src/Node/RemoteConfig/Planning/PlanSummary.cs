@@ -7,7 +7,8 @@ internal sealed class PlanSummary
 {
     private const int ValuesShownMax = 5;
 
-    /// <summary>The default of <c>cardinality_guard</c>.</summary>
+    /// <summary>The number of values from which a label counts as high-cardinality. It is the default of
+    /// <c>cardinality_guard</c>.</summary>
     private const int HighCardinalityMin = 100;
 
     /// <summary>In a small sample, this many values per host suffice if every other line has a new one.</summary>
@@ -77,7 +78,7 @@ internal sealed class PlanSummary
     {
         return new ValueChange(name, before.Count, after.Count, Subtract(after, before), Subtract(before, after));
 
-        // A full set is incomplete, so it cannot show that a value is missing.
+        // A set that has reached its size limit is incomplete, so it cannot show that a value is missing.
         static List<string> Subtract(HashSet<string> values, HashSet<string> others) =>
             others.Count >= PlanLimits.ValuesMax ? []
             : [.. Sort(values.Except(others).Select(OutputTally.GetText).Distinct()).Take(ValuesShownMax)];

@@ -6,19 +6,19 @@ using Weir.Protocol.Collectors;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary>Answers Weir's and Alloy's <c>remotecfg</c>, by the Connect protocol.</summary>
+/// <summary>Serves the <c>remotecfg</c> requests of Weir and Alloy over the Connect protocol.</summary>
 internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
 {
     private const string MediaType = "application/proto";
 
-    // Alloy sends its whole configuration along.
+    // The limit is large because Alloy includes its whole configuration in a request.
     private const long MessageMax = 4 << 20;
 
     public void Map(IEndpointRouteBuilder routes)
     {
         const string getConfig = CollectorMessages.Service + "GetConfig";
         routes.MapPost(getConfig, context => AnswerAsync(context, Configure));
-        routes.MapGet(getConfig, context => AnswerAsync(context, Configure)); // Alloy asks so
+        routes.MapGet(getConfig, context => AnswerAsync(context, Configure)); // Alloy uses GET
         routes.MapPost(CollectorMessages.Service + "RegisterCollector", context => AnswerAsync(context, Register));
         routes.MapPost(CollectorMessages.Service + "UnregisterCollector", context => AnswerAsync(context, Leave));
     }
@@ -76,7 +76,7 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
         return [];
     }
 
-    /// <returns>Null: it is written in a way that is not known here.</returns>
+    /// <returns>The request message, or null if its encoding is not supported.</returns>
     private static async Task<byte[]?> ReadAsync(HttpContext context)
     {
         var request = context.Request;

@@ -10,14 +10,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary>How the server was started.</summary>
+/// <summary>The command-line settings of <c>weir serve-config</c>.</summary>
 /// <param name="Folder">Holds the configurations.</param>
 /// <param name="StoragePath">Where the state of rollouts is kept.</param>
-/// <param name="TokenFile">Holds the bearer token of nodes and operators; null: the environment may.</param>
-/// <param name="Tls">Null: HTTP.</param>
-/// <param name="Settles">How long a node runs a new version well before the next one gets it.</param>
+/// <param name="TokenFile">The file with the bearer token for nodes and operators. If null, the token may come from the
+/// environment.</param>
+/// <param name="Tls">Null to serve plain HTTP.</param>
+/// <param name="Settles">How long a node must stay healthy with a new version before the next node gets it.</param>
 /// <param name="Together">How many nodes may be on trial at the same time.</param>
-/// <param name="SkipsUnsupported">Serves also what only Alloy can run.</param>
+/// <param name="SkipsUnsupported">Whether to also serve files with components that only Alloy supports.</param>
 internal sealed record FleetServerSettings(
     string Folder, IPEndPoint Address, string StoragePath, string? TokenFile, HttpTlsOptions? Tls, TimeSpan Settles,
     int Together, Stability Stability, bool SkipsUnsupported);
@@ -27,7 +28,7 @@ internal static class FleetServerProcess
 {
     private const string Part = "server";
 
-    // Alloy puts its whole configuration into the URL. The buffer of a request holds as much.
+    // The longest request line. Alloy puts its whole configuration into the URL. The request buffer has the same size.
     private const int LineMax = 1 << 20;
 
     /// <returns>The exit code: 0 after a stop by signal, 1 when it could not start.</returns>
@@ -56,7 +57,7 @@ internal static class FleetServerProcess
                 settings.Stability, new ConfigurationFormat(false, false, false, settings.SkipsUnsupported),
                 new HostInspection());
             var watch = new FolderWatch(settings.Folder, reader, fleet, log, time);
-            watch.Look(); // nodes that ask at once find it
+            watch.Look(); // so that the first requests already find the files
             await using var server = new AdminServer(settings.Address, access, LineMax);
             await server.StartAsync([new CollectorRoutes(fleet), new RolloutRoutes(fleet)], stop.Token);
             log.Write(LogSeverity.Info, Part, "listening",

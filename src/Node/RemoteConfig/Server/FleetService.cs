@@ -3,22 +3,23 @@ using Weir.Routing.Fleet;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary>There is no configuration for a node; the message is for its operator.</summary>
+/// <summary>The server has no configuration for a node. The message is meant for the node's operator.</summary>
 internal sealed class NoConfigurationException(string message) : Exception(message);
 
 /// <summary>A file as <c>weir rollout</c> shows it.</summary>
-/// <param name="Version">The newest without mistakes.</param>
-/// <param name="Nodes">Those that the file is selected for.</param>
+/// <param name="Version">The newest valid version of the file.</param>
+/// <param name="Nodes">The number of nodes that the file is selected for.</param>
 /// <param name="Updated">How many of them run the newest version.</param>
-/// <param name="Stopped">Why no other node gets it; "" where nothing is wrong.</param>
-/// <param name="Mistake">Why the text on disk is not served; "" where it is.</param>
+/// <param name="Stopped">Why the rollout has stopped, or "" if it has not.</param>
+/// <param name="Mistake">Why the text on disk is not served, or "" if it is served.</param>
 internal sealed record FileView(string Name, string Version, int Nodes, int Updated, string Stopped, string Mistake);
 
-/// <summary>What <c>/api/v1/rollout</c> answers.</summary>
+/// <summary>The response of <c>/api/v1/rollout</c>.</summary>
 internal sealed record RolloutView(
     DateTimeOffset Time, IReadOnlyList<FileView> Files, IReadOnlyList<FleetNode> Nodes);
 
-/// <summary>Gives each node its configuration. All that it decides is on disk before a node learns of it.</summary>
+/// <summary>Decides which configuration each node gets. Every decision is stored on disk before a node learns of
+/// it.</summary>
 internal sealed class FleetService(Rollout rollout, VersionFolder versions, TimeProvider time)
 {
     private readonly Lock _gate = new();
@@ -39,21 +40,21 @@ internal sealed class FleetService(Rollout rollout, VersionFolder versions, Time
         }
     }
 
-    /// <summary>The files are these now.</summary>
+    /// <summary>Withdraws all files except these.</summary>
     public void KeepOnly(IReadOnlyCollection<string> files) => Change(() =>
     {
         foreach (var gone in rollout.Files.Except(files).ToList()) rollout.Withdraw(gone);
         foreach (var gone in _mistakes.Keys.Except(files).ToList()) _mistakes.Remove(gone);
     });
 
-    /// <param name="text">Has no mistake.</param>
+    /// <param name="text">The file's text, which must be valid.</param>
     public void Offer(string file, string text) => Change(() =>
     {
         _mistakes.Remove(file);
         rollout.Offer(file, versions.Add(text));
     });
 
-    /// <summary>The text of a file has mistakes: the one before is served on.</summary>
+    /// <summary>Records that a file's text is invalid. Its previous version is still served.</summary>
     public void Refuse(string file, string mistake)
     {
         lock (_gate) _mistakes[file] = mistake;
@@ -62,7 +63,7 @@ internal sealed class FleetService(Rollout rollout, VersionFolder versions, Time
     public void Register(CollectorRegistration registration) =>
         Change(() => rollout.Register(registration, time.GetUtcNow()));
 
-    /// <returns>False: the node is not known.</returns>
+    /// <returns>False if the node is unknown.</returns>
     public bool Forget(string node)
     {
         var isKnown = false;
@@ -74,7 +75,7 @@ internal sealed class FleetService(Rollout rollout, VersionFolder versions, Time
         return isKnown;
     }
 
-    /// <exception cref="NoConfigurationException">There is none for this node.</exception>
+    /// <exception cref="NoConfigurationException">No file matches this node.</exception>
     public CollectorAnswer Answer(CollectorRequest request)
     {
         var version = "";
@@ -87,7 +88,8 @@ internal sealed class FleetService(Rollout rollout, VersionFolder versions, Time
                     + "nodes, and see `weir rollout`");
             version = rollout.Choose(request, file, time.GetUtcNow());
         });
-        // What this server never had, another one gave: the node keeps it until its turn comes.
+        // A version that this server does not have came from another server. The node keeps it until its turn in the
+        // rollout.
         return version == request.Hash || versions.Find(version) is not { } text
             ? new CollectorAnswer("", request.Hash, true) : new CollectorAnswer(text, version, false);
     }

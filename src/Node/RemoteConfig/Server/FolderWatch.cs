@@ -7,17 +7,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary>Reads the folder of configurations, and again when something changes there. Files with mistakes go to
-/// nobody.</summary>
+/// <summary>Reads the folder of configurations, and again whenever it changes. Invalid files are not served.</summary>
 internal sealed class FolderWatch(
     string folder, ConfigurationReader reader, FleetService fleet, ProcessLog log, TimeProvider time)
 {
     private const string Part = "files";
 
-    // Where nothing tells of changes: a folder of another host.
+    // The polling interval for folders without change events, such as network mounts.
     private static readonly TimeSpan LookEvery = TimeSpan.FromMinutes(1);
 
-    // Half a file may have no mistake: one that changed just now may not be whole.
+    // A partly written file can be valid, so a file must be unchanged for this long before it is read.
     private static readonly TimeSpan QuietFor = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, string> _seen = new(StringComparer.Ordinal);
@@ -31,13 +30,13 @@ internal sealed class FolderWatch(
         await using var stopping = cancel.Register(wake.Pulse);
         while (!cancel.IsCancellationRequested)
         {
-            changes.Follow(TryList() ?? [], [folder]); // before they are read: what changes meanwhile is noticed
+            changes.Follow(TryList() ?? [], [folder]); // before reading, so that no change is missed
             await wake.WaitAsync(Look() ? LookEvery : QuietFor);
         }
     }
 
-    /// <summary>Reads what has changed.</summary>
-    /// <returns>False: a file is being written, and has to be looked at again soon.</returns>
+    /// <summary>Reads the files that have changed.</summary>
+    /// <returns>False if a file is still being written, and must be checked again soon.</returns>
     public bool Look()
     {
         if (TryList() is not { } files) return true;
@@ -69,7 +68,7 @@ internal sealed class FolderWatch(
         return isWhole;
     }
 
-    /// <returns>Null if the folder cannot be listed. That withdraws no file.</returns>
+    /// <returns>Null if the folder cannot be listed, in which case no file is withdrawn.</returns>
     private string[]? TryList()
     {
         try

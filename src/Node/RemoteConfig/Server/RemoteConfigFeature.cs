@@ -5,7 +5,7 @@ using Weir.Node.RemoteConfig.Managed;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary>Configurations from a server: who gets, serves and signs them.</summary>
+/// <summary>Registers <c>remotecfg</c>, and the commands that serve, monitor and sign remote configurations.</summary>
 internal sealed class RemoteConfigFeature(NodeFacts facts) : Feature
 {
     public override IEnumerable<Command> CreateCommands() =>

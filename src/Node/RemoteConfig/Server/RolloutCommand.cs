@@ -6,10 +6,10 @@ using Weir.Routing.Fleet;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary><c>weir rollout</c>: which nodes have which configuration, and what keeps it from the others.</summary>
+/// <summary><c>weir rollout</c>: shows which nodes have which configuration, and why a rollout has stopped.</summary>
 internal static class RolloutCommand
 {
-    // Enough to tell versions apart.
+    // The characters of a version's hash that are shown, which are enough to tell versions apart.
     private const int VersionShown = 8;
 
     public static Command Create()

@@ -2,7 +2,8 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary><c>/api/v1/rollout</c>: which nodes have which configuration, and what keeps it from the others.</summary>
+/// <summary><c>/api/v1/rollout</c>: shows which nodes have which configuration, and why a rollout has
+/// stopped.</summary>
 internal sealed class RolloutRoutes(FleetService fleet) : IAdminRoutes
 {
     public const string Path = "/api/v1/rollout";

@@ -7,8 +7,8 @@ using Weir.Routing.Fleet;
 
 namespace Weir.Node.RemoteConfig.Server;
 
-/// <summary>What the server must not forget: the state of its rollouts, and each text that a node may still
-/// run.</summary>
+/// <summary>The durable storage of <c>weir serve-config</c>: the state of its rollouts, and each version that a node
+/// may still run.</summary>
 internal sealed class VersionFolder
 {
     private readonly string _folder;
@@ -23,11 +23,11 @@ internal sealed class VersionFolder
         Directory.CreateDirectory(_folder);
     }
 
-    /// <summary>The name of a text.</summary>
+    /// <summary>Returns the version of a text, which is its SHA-256 hash.</summary>
     public static string VersionOf(string text) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <exception cref="IOException">The state file is unreadable or damaged.</exception>
     public FleetState ReadState()
     {
         if (!File.Exists(_state)) return new FleetState([], []);
@@ -42,7 +42,7 @@ internal sealed class VersionFolder
         }
     }
 
-    /// <summary>Keeps the state, and of the texts those that it speaks of.</summary>
+    /// <summary>Stores the state, and deletes the versions that it no longer refers to.</summary>
     public void Keep(FleetState state)
     {
         WholeFile.ReplaceBytes(_state, JsonText.ToBytes(state), WholeFile.Private);
@@ -52,7 +52,7 @@ internal sealed class VersionFolder
             if (!used.Contains(Path.GetFileName(path))) File.Delete(path);
     }
 
-    /// <returns>The name of the text.</returns>
+    /// <returns>The version under which the text is stored.</returns>
     public string Add(string text)
     {
         var version = VersionOf(text);
@@ -61,10 +61,10 @@ internal sealed class VersionFolder
         return version;
     }
 
-    /// <returns>Null: this server never had it.</returns>
+    /// <returns>The text, or null if this server does not have that version.</returns>
     public string? Find(string version)
     {
-        // A node may send anything as a hash.
+        // The hash comes from a node and is untrusted, so use only its file name part.
         var path = Path.Combine(_folder, Path.GetFileName(version));
         return version.Length > 0 && File.Exists(path) ? File.ReadAllText(path) : null;
     }
