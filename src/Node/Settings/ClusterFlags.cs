@@ -5,8 +5,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Settings;
 
-/// <summary>What the command line says of the cluster. Two of the names are Alloy's, and without effect on a node
-/// alone.</summary>
+/// <summary>The <c>--cluster.*</c> flags. Two of them have the same names as in Alloy, and have no effect on a
+/// standalone node.</summary>
 internal sealed class ClusterFlags
 {
     private readonly Option<string?> _broker = Text(
@@ -68,8 +68,8 @@ internal sealed class ClusterFlags
             command.Add(option);
     }
 
-    /// <summary>A flag that is not given is read from its variable.</summary>
-    /// <param name="nodeName">Null: the host's.</param>
+    /// <summary>Reads the fleet settings. A flag that is not given falls back to its environment variable.</summary>
+    /// <param name="nodeName">If null, the short host name is used.</param>
     public bool TryReadFleet(ParseResult parsed, string? nodeName, out FleetSettings fleet, out string problem)
     {
         var port = Of(_actorPort, WeirVariables.ClusterActorPort);

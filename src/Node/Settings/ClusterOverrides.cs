@@ -3,9 +3,10 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Settings;
 
-/// <summary>What the command line or the environment says of the cluster, over what the configuration says.</summary>
-/// <param name="Brokers">URLs, parted by commas; null where nothing is said, as everywhere here.</param>
-/// <param name="Roles">Parted by commas.</param>
+/// <summary>The cluster settings from the command line or the environment, which override those in the
+/// configuration.</summary>
+/// <param name="Brokers">Comma-separated URLs. This and every other parameter is null if it is not set.</param>
+/// <param name="Roles">Comma-separated roles.</param>
 internal sealed record ClusterOverrides(
     Secret? Brokers = null, string? Roles = null, string? Shards = null, string? Name = null, string? NodeName = null,
     string? Username = null, Secret? Password = null, string? PasswordFile = null)
@@ -23,11 +24,11 @@ internal sealed record ClusterOverrides(
         Secret? SecretOf(string name) => Text(name) is { } text ? new Secret(text) : null;
     }
 
-    /// <summary>What this says, and the rest of <paramref name="others"/>.</summary>
+    /// <summary>Merges two sets of overrides. These take precedence over <paramref name="others"/>.</summary>
     public ClusterOverrides Over(ClusterOverrides others) => new(
         Brokers ?? others.Brokers, Roles ?? others.Roles, Shards ?? others.Shards, Name ?? others.Name,
         NodeName ?? others.NodeName, Username ?? others.Username,
-        // One password replaces another, wherever it stands.
+        // A password or a password file overrides both forms in the other set.
         Password ?? (PasswordFile is null ? others.Password : null),
         PasswordFile ?? (Password is null ? others.PasswordFile : null));
 }

@@ -1,13 +1,14 @@
 namespace Weir.Node.Settings;
 
-/// <summary>The program that the command line of a node was written for. It decides what was not said.</summary>
+/// <summary>The program that a node's command line was written for. It determines the defaults.</summary>
 internal enum Dialect : byte
 {
     Weir,
 
-    /// <summary>Storage in <c>data-alloy/</c>; what Weir stores is in a folder of its own there.</summary>
+    /// <summary>The default storage is <c>data-alloy/</c>, in which Weir uses its own subfolder.</summary>
     Alloy,
 
-    /// <summary>Port 9080 on every address; storage beside the file of positions.</summary>
+    /// <summary>The default address is port 9080 on all interfaces, and the storage is beside the positions
+    /// file.</summary>
     Promtail,
 }

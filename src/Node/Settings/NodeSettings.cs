@@ -12,63 +12,68 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Settings;
 
-/// <summary>How the node was started.</summary>
-/// <param name="Path">A file or a folder; null where there is none.</param>
-/// <param name="HostFolder">Holds a file a host; null where there is none.</param>
+/// <summary>The settings with which the node was started, from its flags and environment.</summary>
+/// <param name="Path">The configuration file or folder, or null if none was given.</param>
+/// <param name="HostFolder">The folder with one configuration file for each host, or null if none was given.</param>
 /// <param name="Format">The language of the file.</param>
-/// <param name="Address">Of the admin endpoint; port 0 lets the system choose. Null: a Promtail file may say
-/// it.</param>
-/// <param name="TokenFile">Holds the bearer token of the admin endpoint; null: the environment may.</param>
-/// <param name="StoragePath">Spool, positions, and the embedded store where it is on; "" where the file of Promtail
-/// decides.</param>
+/// <param name="Address">The listen address of the admin endpoint. Port 0 lets the system choose. If null, a Promtail
+/// file may set it.</param>
+/// <param name="TokenFile">The file with the bearer token of the admin endpoint. If null, the token may come from the
+/// environment.</param>
+/// <param name="StoragePath">The folder for the spool, the positions and the embedded store. It is "" if the Promtail
+/// file determines it.</param>
 /// <param name="SpoolBytesMax">Disk budget of the spool, at least <see cref="SpoolBytesMin"/>.</param>
-/// <param name="StoreEnabled">Null: on without a configuration, off with one.</param>
-/// <param name="Stability">The least settled components that it may run.</param>
-/// <param name="Cluster">What the command line and the environment say of the cluster.</param>
+/// <param name="StoreEnabled">Whether the embedded store is served. If null, it is served only when there is no
+/// configuration file.</param>
+/// <param name="Stability">The minimum stability level of the components that the node may run.</param>
+/// <param name="Cluster">The cluster settings from the command line and the environment.</param>
 internal sealed record NodeSettings(
     string? Path, string? HostFolder, ConfigurationFormat Format, IPEndPoint? Address, string? TokenFile,
     string StoragePath, long SpoolBytesMax, bool? StoreEnabled, Stability Stability, ClusterOverrides Cluster)
 {
-    /// <summary>Four times what sources may have waiting for one commit, which has to fit an empty spool.</summary>
+    /// <summary>The smallest spool. It is four times the data that sources may queue for one commit, which must fit
+    /// into an empty spool.</summary>
     public const long SpoolBytesMin = 32L << 20;
 
-    /// <summary>Where Promtail's examples listen, on every address.</summary>
+    /// <summary>The listen address in Promtail's examples: port 9080 on all interfaces.</summary>
     public const string PromtailPort = ":9080";
 
-    /// <summary>For whom the command line was written.</summary>
+    /// <summary>The program that the command line was written for.</summary>
     public Dialect Dialect { get; init; }
 
-    /// <summary>What the command line and the environment say of a cluster of writers.</summary>
+    /// <summary>The settings for a cluster of writers, from the command line and the environment.</summary>
     public FleetSettings Fleet { get; init; } = new();
 
     /// <summary>Whether the cluster may configure this host.</summary>
     public ManagedSettings Managed { get; init; } = new();
 
-    /// <summary>It has turned out to be a host of such a cluster.</summary>
+    /// <summary>Whether the node's membership makes it a host in a cluster of writers. It is set during the
+    /// start.</summary>
     public bool IsHost { get; init; }
 
-    /// <summary>Has the configuration, of which <c>Path</c> is a copy; null: it is a file of this host.</summary>
+    /// <summary>The server of the configuration, of which <c>Path</c> is a local copy. Null if the configuration is
+    /// local.</summary>
     public ConfigurationServer? Server { get; init; }
 
-    /// <summary>Where Alloy kept its positions, which are taken over; "" for nowhere.</summary>
+    /// <summary>The folder from which Alloy's positions are imported, or "" for none.</summary>
     public string AlloyPath { get; init; } = "";
 
-    /// <summary>What the embedded store may hold.</summary>
+    /// <summary>The size limit of the embedded store.</summary>
     public long StoreBytesMax { get; init; } = LogStore.BytesMaxDefault;
 
-    /// <summary>How long the store keeps a copy of what the node sends; null: it keeps none.</summary>
+    /// <summary>How long the store keeps a copy of the lines that the node sends, or null if it keeps none.</summary>
     public CopyRetention? Retention { get; init; }
 
     /// <summary>The given flags that also have a variable.</summary>
     public IReadOnlyList<VariableOverride> Overrides { get; init; } = [];
 
-    /// <summary>Further names by which the admin endpoint is asked.</summary>
+    /// <summary>Additional host names that the admin endpoint accepts in requests.</summary>
     public IReadOnlyList<string> AllowedHosts { get; init; } = [];
 
     /// <summary>A path under which the admin endpoint also answers.</summary>
     public string PathPrefix { get; init; } = "";
 
-    /// <summary>Everybody may scrape <c>/metrics</c>, without a token.</summary>
+    /// <summary>Whether <c>/metrics</c> can be scraped without a token.</summary>
     public bool MetricsArePublic { get; init; }
 
     /// <summary>A change of the files at <c>Path</c> causes a reload.</summary>
@@ -80,11 +85,11 @@ internal sealed record NodeSettings(
     /// <summary>Why the storage path is unsafe, for <c>weir status</c>; null if it is safe.</summary>
     public Fault? StorageWarning { get; init; }
 
-    /// <summary>The value of <c>--hostname.form</c>; null: the storage decides.</summary>
+    /// <summary>The value of <c>--hostname.form</c>. If null, the storage determines the form.</summary>
     public HostNameForm? GivenHostNameForm { get; init; }
 
-    /// <summary>The same for a run that reads its input, to try a file of Promtail: the service that runs here with
-    /// that file keeps its port, its storage and its positions.</summary>
+    /// <summary>Returns the settings for a run that tests a Promtail file on standard input. They avoid the port,
+    /// storage and positions of a service that runs here with the same file.</summary>
     public NodeSettings BesideService() => this with
     {
         Dialect = Dialect.Weir,
@@ -92,11 +97,11 @@ internal sealed record NodeSettings(
         StoragePath = StoragePath.Length > 0 ? StoragePath : StorageFolder.Default,
     };
 
-    /// <summary>What the node runs now; null: the built-in configuration.</summary>
-    /// <remarks>Looked up at each load, because a host's own file may come later.</remarks>
+    /// <summary>The path of the configuration to run, or null for the built-in configuration.</summary>
+    /// <remarks>It is looked up at each load, because a host's own file may be added later.</remarks>
     public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, HostName.Full);
 
-    /// <summary>Names the configuration for people.</summary>
+    /// <summary>The configuration's name for messages.</summary>
     public string ConfigurationName =>
         Managed.Managed == true ? "the managed configuration" : Configuration ?? BuiltInConfiguration.Name;
 
@@ -106,7 +111,8 @@ internal sealed record NodeSettings(
 
     public bool ServesStore => StoreEnabled ?? (Configuration is null && !IsHost);
 
-    /// <summary>Without the flag, the storage keeps the name that its series and streams have.</summary>
+    /// <summary>Returns the form of the host name. Without the flag, an existing storage keeps the form that its series
+    /// and streams already have.</summary>
     public HostNameForm FindHostNameForm() => GivenHostNameForm
         ?? (StoragePath.Length > 0 && SpoolDefaults.KeepsShortHostName(SpoolPath)
             ? HostNameForm.Short : HostNameForm.Full);

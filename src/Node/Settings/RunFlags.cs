@@ -164,20 +164,20 @@ internal sealed class RunFlags
     /// <summary>Whether <c>--storage.path</c> is given.</summary>
     public bool HasStorage(ParseResult parsed) => _storage.IsGiven(parsed);
 
-    /// <summary>Whether nothing is to be delivered.</summary>
+    /// <summary>Whether <c>--dry-run</c> is given.</summary>
     public bool IsDryRun(ParseResult parsed) => parsed.GetValue(_dryRun);
 
-    /// <returns>Null: it was not given.</returns>
+    /// <returns>Null if <c>--log.level</c> is not given.</returns>
     public LogSeverity? LogLevel(ParseResult parsed) =>
         parsed.GetValue(_logLevel) is { } level ? Enum.Parse<LogSeverity>(level, ignoreCase: true) : null;
 
     /// <param name="parsed">The command line.</param>
-    /// <param name="settings">What it asks for; null when false is returned.</param>
-    /// <param name="problem">What is wrong, and how to write it.</param>
+    /// <param name="settings">The settings, or null if the flags are invalid.</param>
+    /// <param name="problem">The error message, with the expected form.</param>
     public bool TryRead(ParseResult parsed, [NotNullWhen(true)] out NodeSettings? settings, out string problem)
     {
         settings = null;
-        // Alloy takes ":12345" for every address.
+        // As in Alloy, ":12345" means all addresses.
         if (!ListenEndpoint.TryParse(parsed.GetValue(_address)!, IPAddress.Any, out var endpoint))
         {
             problem =
@@ -214,7 +214,7 @@ internal sealed class RunFlags
 
         var (storage, alloy) = _storage.Value(parsed, dialect);
         if (!TryReadServer(parsed, path, out var server, out problem)) return false;
-        // Beside Promtail's positions is known only when the file is.
+        // Promtail's default storage depends on its file, which is not fetched yet, so the copy then goes to "weir".
         if (server is not null) path = Path.Combine(storage.Length > 0 ? storage : "weir", StorageFolder.CopyOfRemote);
         var cluster = _cluster.Value(parsed).Over(ClusterOverrides.Of(Environment.GetEnvironmentVariable));
         if (!_cluster.TryReadFleet(parsed, cluster.NodeName, out var fleet, out problem)
@@ -228,7 +228,7 @@ internal sealed class RunFlags
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             Overrides = [.. ListOverrides(parsed)],
             PathPrefix = parsed.GetValue(_pathPrefix) ?? "", GivenHostNameForm = ReadHostNameForm(parsed),
-            // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
+            // Scrapers of Alloy and Promtail had no token. All other data still requires one.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,
         };
         return true;

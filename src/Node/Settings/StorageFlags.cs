@@ -6,7 +6,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Settings;
 
-/// <summary>Where a node stores, and where the program before it kept its positions.</summary>
+/// <summary>The flags for the node's storage folder, and for the folder with the positions of a previous
+/// Alloy.</summary>
 internal sealed class StorageFlags
 {
     private const string OfAlloy = "data-alloy/";
@@ -32,13 +33,15 @@ internal sealed class StorageFlags
 
     public bool IsGiven(ParseResult parsed) => parsed.GetValue(_storage) is not null;
 
-    /// <returns>The folder of the node, "" where Promtail's file decides; and Alloy's.</returns>
+    /// <returns>The node's storage folder, which is "" if the Promtail file determines it, and Alloy's storage
+    /// folder.</returns>
     public (string Storage, string Alloy) Value(ParseResult parsed, Dialect dialect)
     {
         var given = parsed.GetValue(_storage);
         var storage = dialect switch
         {
-            // A folder of its own: Alloy's may belong to another user, and Alloy finds its files when it comes back.
+            // Use a subfolder, because Alloy's folder may belong to another user, and Alloy needs its files if it is
+            // restored.
             Dialect.Alloy => Path.Combine(given ?? OfAlloy, "weir"),
             Dialect.Promtail => given ?? "",
             _ => given ?? StorageFolder.Default,
@@ -46,8 +49,9 @@ internal sealed class StorageFlags
         return (storage, parsed.GetValue(_alloy) ?? (dialect == Dialect.Alloy ? given ?? OfAlloy : storage));
     }
 
-    /// <summary>The packaged unit has the flag, and operators repeat it in <c>WEIR_OPTIONS</c>. To follow the second
-    /// one would leave the backlog and the positions behind.</summary>
+    /// <summary>Accepts a repeated <c>--storage.path</c> only if it names the same folder. The packaged unit has the
+    /// flag, and operators repeat it in <c>WEIR_OPTIONS</c>. Using a second path would leave the backlog and the
+    /// positions behind.</summary>
     private static string? ReadOneFolder(ArgumentResult given)
     {
         var paths = given.Tokens.Select(token => token.Value)

@@ -6,8 +6,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Settings;
 
-/// <summary>Finds the variables that are meant for Weir and have no effect. No fault has a variable's value.
-/// Immutable.</summary>
+/// <summary>Finds the environment variables that are meant for Weir and have no effect. The faults never contain a
+/// variable's value. Immutable.</summary>
 /// <seealso href="docs/reference/environment.md"/>
 internal sealed class UnusedVariables
 {
@@ -113,7 +113,8 @@ internal sealed class UnusedVariables
         return missing is null ? null : VariableFaults.Incomplete.Create(name).With("missing", missing);
     }
 
-    /// <summary>A setting with the same value overrides nothing, as in <c>--flag=$VARIABLE</c>.</summary>
+    /// <summary>Returns the setting that overrides a variable, or null. A setting with the same value, as in
+    /// <c>--flag=$VARIABLE</c>, does not count.</summary>
     private string? FindOverride(string name, VariableContext node)
     {
         var value = _values[name];

@@ -6,7 +6,7 @@ using Weir.Node.Platform;
 
 namespace Weir.Node.Settings;
 
-/// <summary>A node's role is unknown when a file is checked by itself.</summary>
+/// <summary>The role of a node. It is unknown when a file is checked without its node.</summary>
 internal enum NodeRole { Unknown, Standalone, Host, Writer, Broker }
 
 /// <summary>A setting that takes precedence over a variable.</summary>

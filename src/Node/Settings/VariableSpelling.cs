@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Settings;
 
-/// <summary>Tells a misspelt variable of Weir from a variable of the user or of the platform.</summary>
+/// <summary>Distinguishes a misspelt Weir variable from a variable of the user or of the platform.</summary>
 internal static partial class VariableSpelling
 {
     private const int TyposMax = 2;
@@ -16,7 +16,7 @@ internal static partial class VariableSpelling
     private static readonly string[] Known =
         [.. WeirVariables.All.Select(variable => variable.Name[WeirVariables.Prefix.Length..])];
 
-    /// <param name="name">Begins with the prefix, in any case.</param>
+    /// <param name="name">A name that begins with <c>WEIR_</c>, in upper or lower case.</param>
     /// <returns>The variable that it resembles; null if there is none.</returns>
     public static string? FindMeant(string name, string value)
     {
@@ -31,7 +31,8 @@ internal static partial class VariableSpelling
 
     public static bool IsUrl(string value) => value.Contains("://", StringComparison.Ordinal);
 
-    /// <summary>Without its equals sign, an assignment has the beginning of its value in the name.</summary>
+    /// <summary>Whether a name can be shown without leaking a secret. If an assignment lacks its equals sign, the name
+    /// includes the start of the value.</summary>
     public static bool IsSafeToShow(string name, string meant) =>
         Suggestion.Distance(name, meant) <= TyposMax || PlainName().IsMatch(name);
 
