@@ -9,8 +9,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Terminal;
 
-/// <summary>Reads the command line and runs a command. A mistake is said in one line, with a line of usage below
-/// it.</summary>
+/// <summary>Parses the command line and runs the command. A usage error is printed as one line, followed by a line of
+/// usage.</summary>
 internal static class CommandLine
 {
     private static readonly ParserConfiguration Parsing = new()
@@ -18,7 +18,8 @@ internal static class CommandLine
         ResponseFileTokenReplacer = null, // "@broker" is a name, not a file of arguments
     };
 
-    /// <summary>In a filter, <c>-health</c> is a term, and not <c>-h</c> with more behind it.</summary>
+    /// <summary>Disables option bundling, so that <c>-health</c> in a filter is a term and not <c>-h</c> followed by
+    /// more options.</summary>
     private static readonly ParserConfiguration ParsingFilters =
         new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
 
@@ -45,7 +46,7 @@ internal static class CommandLine
         parsed.RootCommandResult.Command.Options.OfType<VersionOption>().Any(option =>
             parsed.GetResult(option) is { Implicit: false });
 
-    /// <returns>Null where there is none.</returns>
+    /// <returns>The error message, or null if the command line is valid.</returns>
     private static string? FindMistake(ParseResult parsed)
     {
         var of = parsed.CommandResult;
@@ -67,7 +68,7 @@ internal static class CommandLine
             : parsed.Errors.Count > 0 ? Readable.Line(parsed.Errors[0].Message) : null;
     }
 
-    /// <summary>Weir's commands for those of docker, kubectl, systemctl and logcli.</summary>
+    /// <summary>Lists the Weir commands that correspond to a command of docker, kubectl, systemctl or logcli.</summary>
     private static string[] ListSynonyms(string word) => word switch
     {
         "ps" or "ls" or "list" or "containers" or "pods" or "units" => ["list", "services"],
@@ -105,9 +106,9 @@ internal static class CommandLine
         return null;
     }
 
-    /// <summary>What looks like an option and is none: the parser takes it for an argument or the value of the option
-    /// before it.</summary>
-    /// <returns>Its name, without a value; null where there is none.</returns>
+    /// <summary>Finds a word that looks like an option but is unknown. The parser treats it as an argument, or as the
+    /// value of the previous option.</summary>
+    /// <returns>The option's name without its value, or null if there is none.</returns>
     private static string? UnknownOption(ParseResult parsed)
     {
         var before = "";
@@ -124,7 +125,8 @@ internal static class CommandLine
         return null;
     }
 
-    /// <summary>A word of a letter or two is near to anything.</summary>
+    /// <summary>Appends a "did you mean" suggestion to an error. Words of one or two letters get none, because they are
+    /// close to everything.</summary>
     public static string WithNearest(string problem, string word, IEnumerable<string> known) =>
         word.Length > 2 && Suggestion.Closest(word, known) is { } nearest
             ? $"{problem}: did you mean {nearest}?" : problem;

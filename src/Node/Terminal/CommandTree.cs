@@ -6,28 +6,28 @@ namespace Weir.Node.Terminal;
 /// <param name="Text">The words, as in <c>lanes pause</c>; "" for <c>weir</c> itself.</param>
 internal sealed record CommandPath(string Text, Command Command)
 {
-    /// <summary>The words with a blank before each.</summary>
+    /// <summary>The words of the path, each preceded by a space.</summary>
     public string Line => Text.Length == 0 ? "" : $" {Text}";
 
     public string Name => Command.Name;
 
     public string Description => Command.Description ?? "";
 
-    /// <summary>"" below <c>weir</c> itself.</summary>
+    /// <summary>The path of the parent command, or "" for a top-level command.</summary>
     public string Parent => Text.Length > Name.Length ? Text[..^(Name.Length + 1)] : "";
 
     public IEnumerable<Option> Options => Command.Options.Where(option => !option.Hidden);
 
-    /// <summary>What may follow it: commands and options.</summary>
+    /// <summary>The subcommands and options that may follow the command.</summary>
     public IEnumerable<string> Words =>
         Command.Subcommands.Where(command => !command.Hidden).Select(command => command.Name)
             .Concat(Options.Select(option => option.Name));
 }
 
-/// <summary>All commands of <c>weir</c>, for what is written from their definitions.</summary>
+/// <summary>Walks the tree of commands, for generating help, completions and the manual page.</summary>
 internal static class CommandTree
 {
-    /// <summary>The command itself first, then what is below it.</summary>
+    /// <summary>Lists the root command, and then all visible subcommands, depth first.</summary>
     public static IEnumerable<CommandPath> Walk(Command root)
     {
         yield return new CommandPath("", root);

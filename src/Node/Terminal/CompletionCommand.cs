@@ -3,11 +3,12 @@ using System.Text;
 
 namespace Weir.Node.Terminal;
 
-/// <summary><c>weir completion SHELL</c>: prints what makes a shell complete commands and options, from their own
+/// <summary><c>weir completion SHELL</c>: prints a shell completion script that is generated from the command
 /// definitions.</summary>
 internal static class CompletionCommand
 {
-    /// <summary>Only names that need no quotes, in a shell or in a filter.</summary>
+    /// <summary>The shell command that lists service names for completion. It keeps only names that need no quotes in a
+    /// shell or a filter.</summary>
     private const string ListServices = "timeout 4 weir services --quiet 2>/dev/null | grep -xE '[A-Za-z0-9_./@:-]+'";
 
     public static Command Create()
@@ -28,7 +29,8 @@ internal static class CompletionCommand
         return command;
     }
 
-    /// <summary>The words of the line that are commands select the list; files where nothing of it fits.</summary>
+    /// <summary>Generates the bash script. The subcommands typed so far select the candidates, and file names are the
+    /// fallback.</summary>
     private static string Bash(IReadOnlyList<CommandPath> commands) => $$"""
         # bash completion for weir
         _weir() {

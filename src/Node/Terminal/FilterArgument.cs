@@ -23,8 +23,8 @@ internal sealed class FilterArgument : Argument<string[]>
         Description = "Ignore case. Words and phrases always do.", Arity = ArgumentArity.Zero,
     };
 
-    /// <param name="what">Begins its description.</param>
-    /// <param name="terms">What it may have.</param>
+    /// <param name="what">The start of the argument's description in the help.</param>
+    /// <param name="terms">The kinds of terms that the help lists.</param>
     public FilterArgument(string what, string terms = "words, '\"a phrase\"', -word, service=api, or LogQL")
         : base("FILTER")
     {
@@ -50,7 +50,7 @@ internal sealed class FilterArgument : Argument<string[]>
         command.Add(_ignoreCase);
     }
 
-    /// <returns>For none <c>{}</c>, which older nodes understand too.</returns>
+    /// <returns>The filter's text. Without terms it is <c>{}</c>, which older nodes understand too.</returns>
     /// <exception cref="LogQlException">An option cannot be applied to the filter.</exception>
     public string TextOf(ParseResult parsed)
     {
@@ -80,7 +80,8 @@ internal sealed class FilterArgument : Argument<string[]>
         return terms;
     }
 
-    /// <summary>For a command that otherwise leaves checking the filter to the node.</summary>
+    /// <summary>Validates the filter only if an option modifies it. It is for commands that otherwise leave validation
+    /// to the node.</summary>
     public string? FindOptionMistake(ParseResult parsed) =>
         parsed.GetValue(_contains) || parsed.GetValue(_invert) || parsed.GetValue(_ignoreCase)
             ? FindMistake(parsed) : null;
@@ -92,7 +93,7 @@ internal sealed class FilterArgument : Argument<string[]>
         var text => $"-{text}",
     };
 
-    /// <returns>Null when it can be understood.</returns>
+    /// <returns>The error message, or null if the filter is valid.</returns>
     public string? FindMistake(ParseResult parsed)
     {
         try

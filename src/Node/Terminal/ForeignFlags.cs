@@ -1,13 +1,13 @@
 namespace Weir.Node.Terminal;
 
-/// <summary>What command lines of Promtail and Alloy carry over: flags written with one dash, and flags that Weir does
-/// not have but knows the remedy for.</summary>
+/// <summary>Handles the habits of Promtail and Alloy command lines: long flags with one dash, and flags that Weir lacks
+/// but can suggest an alternative for.</summary>
 internal static class ForeignFlags
 {
-    /// <summary>Alloy's, for flags of the program whose file it converts.</summary>
+    /// <summary>Alloy's flag for passing flags to the program whose configuration it converts.</summary>
     public const string ExtraArguments = "--config.extra-args";
 
-    /// <summary>By the beginning of the name, the longest first.</summary>
+    /// <summary>The advice for unsupported flags, by name prefix. The first match is used.</summary>
     private static readonly (string Prefix, string Remedy)[] Remedies =
     [
         ("server.", "use --server.http.listen-addr for the address, and the `http` block for TLS and credentials"),
@@ -16,8 +16,8 @@ internal static class ForeignFlags
         ("client.", "set it under `clients` in the Promtail configuration, or in the `endpoint` of `loki.write`"),
     ];
 
-    /// <summary>Programs in Go take <c>-name</c> for <c>--name</c>.</summary>
-    /// <param name="arguments">As given.</param>
+    /// <summary>Rewrites <c>-name</c> to <c>--name</c> for known options, because Go programs accept both.</summary>
+    /// <param name="arguments">The arguments as the user gave them.</param>
     /// <param name="known">Names of options, with their dashes.</param>
     public static IReadOnlyList<string> WithTwoDashes(IReadOnlyList<string> arguments, IReadOnlySet<string> known)
     {
@@ -30,7 +30,7 @@ internal static class ForeignFlags
     /// <summary>Whether the value of an option is itself written as flags.</summary>
     public static bool TakesFlags(string option) => option == ExtraArguments;
 
-    /// <returns>Null for a flag that neither Promtail nor Alloy has.</returns>
+    /// <returns>The advice for an unsupported flag of <c>weir run</c>, or null if there is none.</returns>
     public static string? RemedyFor(string command, string option)
     {
         if (command != "run") return null;

@@ -2,9 +2,9 @@ using System.CommandLine;
 
 namespace Weir.Node.Terminal;
 
-/// <summary>Flags of Alloy and Promtail that mean nothing to Weir, taken so that a unit file or compose file starts it
-/// unchanged.</summary>
-/// <param name="further">Flags with a value that mean nothing to this command alone.</param>
+/// <summary>Flags of Alloy and Promtail that have no effect in Weir. They are accepted so that an unchanged unit or
+/// Compose file can start it.</summary>
+/// <param name="further">Additional flags with a value that have no effect only for this command.</param>
 internal sealed class IdleFlags(params string[] further)
 {
     private const string Description = "Accepted for compatibility. Has no effect.";
@@ -59,7 +59,7 @@ internal sealed class IdleFlags(params string[] further)
         foreach (var flag in _flags) command.Add(flag);
     }
 
-    /// <returns>Those that were given: nobody should believe that they do something.</returns>
+    /// <returns>The flags that were given, so that the user can be warned that they have no effect.</returns>
     public IReadOnlyList<string> Given(ParseResult parsed) =>
         [.. _flags.Where(flag => parsed.GetResult(flag) is { Implicit: false }).Select(flag => flag.Name)];
 

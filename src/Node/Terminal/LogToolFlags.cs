@@ -1,11 +1,11 @@
 namespace Weir.Node.Terminal;
 
-/// <summary>Flags that people know from <c>docker logs</c>, <c>kubectl logs</c> and <c>journalctl</c>, and how a
-/// command with a filter says the same.</summary>
+/// <summary>Suggests Weir's equivalent for the flags that people know from <c>docker logs</c>, <c>kubectl logs</c> and
+/// <c>journalctl</c>.</summary>
 internal static class LogToolFlags
 {
     /// <param name="words">The command line, for the flag's value.</param>
-    /// <param name="options">Those that the command has.</param>
+    /// <param name="options">The names of the command's options.</param>
     /// <returns>What to type instead; null if the command has no such form.</returns>
     public static string? FindForm(string flag, List<string> words, IReadOnlySet<string> options)
     {

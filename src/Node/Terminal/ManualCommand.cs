@@ -4,7 +4,7 @@ using Weir.Node.Platform.Logging;
 
 namespace Weir.Node.Terminal;
 
-/// <summary><c>weir manual</c>: prints the manual page, from the commands' own definitions. For packages.</summary>
+/// <summary><c>weir manual</c>: prints the manual page for packages, generated from the command definitions.</summary>
 internal static class ManualCommand
 {
     public static Command Create()

@@ -23,8 +23,8 @@ internal static partial class OutputPipe
         return closed;
     });
 
-    /// <summary>Whether the reader can exit unnoticed. A process that was started into a container has no parent
-    /// there.</summary>
+    /// <summary>Whether the reader of the output can exit unnoticed, as with <c>docker exec</c>. Such a process has no
+    /// parent inside the container.</summary>
     public static bool MayOutliveReader => !EndsWithInput && Environment.ProcessId != 1 && GetParentId() == 0;
 
     public static CancellationTokenSource CancelWhenClosed(TextWriter output, CancellationToken cancel) =>

@@ -3,10 +3,10 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Terminal;
 
-/// <summary>Prints what is wrong and what to do about it: in whole lines, broken where the screen ends.</summary>
+/// <summary>Prints problems with their remedies, wrapped to the width of the screen.</summary>
 internal static class ProblemText
 {
-    /// <summary>Problems that are printed where nothing limits them; the API has more.</summary>
+    /// <summary>The default limits on printed problems and notes. The API lists all of them.</summary>
     private const int ProblemsMax = 20, NotesMax = 5;
 
     private const string Indent = "  ";
@@ -40,7 +40,7 @@ internal static class ProblemText
             screen.WriteLine($"and {overview.Notes.Count - NotesMax} more notes: /api/v1/overview lists them all");
     }
 
-    /// <param name="now">By the clock of the node that answered.</param>
+    /// <param name="now">The current time on the clock of the node that answered.</param>
     public static void Print(Problem problem, DateTimeOffset now, Screen screen)
     {
         var node = problem.MoreNodes > 0 ? $"{problem.Node} and {problem.MoreNodes} more" : problem.Node;
@@ -70,9 +70,10 @@ internal static class ProblemText
         foreach (var line in block.TrimEnd('`').Split('\n')) screen.WriteLine(Indent + Indent + Readable.Line(line));
     }
 
-    /// <summary>Breaks between words, and before a command rather than in it: it is there to be copied.</summary>
-    /// <param name="width">Null: one line.</param>
-    /// <param name="mayOverflow">A command that is longer than a line stays whole too.</param>
+    /// <summary>Wraps text between words. It breaks before a quoted command rather than inside it, so that the command
+    /// can be copied.</summary>
+    /// <param name="width">Null to return a single line.</param>
+    /// <param name="mayOverflow">Whether a command that is longer than a line stays unbroken too.</param>
     public static IEnumerable<string> Wrap(string text, int? width, bool mayOverflow = false)
     {
         // An indent can use up the whole width of a narrow terminal.

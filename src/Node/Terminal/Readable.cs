@@ -7,7 +7,7 @@ namespace Weir.Node.Terminal;
 /// <summary>The cells of terminal tables. <see cref="Amount"/> implements the number formats.</summary>
 internal static class Readable
 {
-    /// <summary>Stands for a number that nobody can tell now.</summary>
+    /// <summary>The placeholder for a number that is currently unknown.</summary>
     public const string Unknown = "?";
 
     public static string Duration(double seconds) => Amount.ShortTime(seconds);

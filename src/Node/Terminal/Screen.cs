@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Terminal;
 
-/// <summary>What a text says of how things are.</summary>
+/// <summary>The meaning of a piece of text, which determines its colour.</summary>
 internal enum Tone : byte
 {
     Plain,
@@ -13,15 +13,16 @@ internal enum Tone : byte
     Bad,
 }
 
-/// <summary>Where a command prints to.</summary>
-/// <param name="Width">In characters, of a terminal; null: the output is piped, and nothing is shortened.</param>
-/// <param name="HasColour">Whether it understands escape sequences of colours, and they are wanted.</param>
+/// <summary>The output of a command, with its width and colour support.</summary>
+/// <param name="Width">The terminal's width in characters. Null if the output is piped, in which case nothing is
+/// shortened.</param>
+/// <param name="HasColour">Whether colour escape sequences are supported and wanted.</param>
 internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
 {
-    /// <summary>Empties a terminal and begins at its top.</summary>
+    /// <summary>The escape sequence that clears a terminal and moves the cursor to the top.</summary>
     public const string Clear = "\e[H\e[2J";
 
-    /// <summary>Follows rows that only a terminal leaves out.</summary>
+    /// <summary>The hint that follows a list which was cut for a terminal.</summary>
     public const string ListAllHint = "add `| cat` to list them all";
 
     private const int WidthMin = 20, HeightMin = 6;
@@ -30,7 +31,7 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>A longer run of similar rows is cut to <see cref="RunShown"/> rows on a terminal.</summary>
     private const int RunMax = 10, RunShown = 3;
 
-    /// <summary>A prefix that leaves less room for its text gets a line of its own.</summary>
+    /// <summary>If a prefix leaves fewer characters than this for the text, the prefix gets its own line.</summary>
     private const int TextWidthMin = 12;
 
     /// <summary>The size of the process's terminal.</summary>
@@ -42,29 +43,32 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>The options of the running command that suggested commands need too.</summary>
     public CallerOptions Caller { get; init; } = CallerOptions.None;
 
-    /// <param name="output">A terminal if it is the process's own output, and that is one.</param>
+    /// <param name="output">It counts as a terminal only if it is the process's standard output, and that is not
+    /// redirected.</param>
     public static Screen Of(TextWriter output)
     {
         if (output != Console.Out || Console.IsOutputRedirected) return new Screen(output, null, HasColour: false);
         return new Screen(output, TerminalSize.Width, MayColour(Environment.GetEnvironmentVariable));
     }
 
-    /// <summary>A terminal without a window, as under <c>docker exec -t</c> in a script, reports a size of 0.</summary>
+    /// <summary>Applies the minimum and default sizes. A terminal without a window, as under <c>docker exec -t</c> in a
+    /// script, reports a size of 0.</summary>
     public static (int Width, int Height) ChooseSize(int columns, int rows) => (
         columns > 0 ? Math.Max(columns, WidthMin) : DefaultWidth,
         rows > 0 ? Math.Max(rows, HeightMin) : DefaultHeight);
 
-    /// <summary>https://no-color.org: any value but none switches colours off.</summary>
+    /// <summary>Whether colours are allowed. Any non-empty <c>NO_COLOR</c> disables them: see
+    /// https://no-color.org.</summary>
     public static bool MayColour(Func<string, string?> environment) =>
         environment("NO_COLOR") is null or "" && environment("TERM") is not (null or "" or "dumb");
 
-    /// <summary>A command for a hint, which works as printed for the reader of this screen.</summary>
+    /// <summary>Builds a command for a hint, with the caller's options, so that it works as printed.</summary>
     /// <param name="command">Fixed words, such as <c>weir lanes resume</c>.</param>
     /// <param name="arguments">Values, which are quoted for a shell.</param>
     public SuggestedCommand Suggest(string command, params IEnumerable<string> arguments) =>
         Caller.AddTo(new SuggestedCommand(command).With(arguments));
 
-    /// <summary>The same for the commands in a remedy that a node has sent.</summary>
+    /// <summary>Adds the caller's options to the commands in a remedy that a node has sent.</summary>
     /// <param name="commands">Null from a node of 0.7.0 or earlier.</param>
     public string CompleteRemedy(string remedy, IReadOnlyList<string>? commands) =>
         Caller.AddTo(remedy, commands ?? OlderRemedies.ListCommands(remedy));
@@ -73,7 +77,7 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     public int CountShown(int rows) => Width is null || rows <= RunMax ? rows : RunShown;
 
     /// <summary>Cuts a long run of similar messages, such as one for each absent host, out of a list.</summary>
-    /// <param name="run">Those of the messages.</param>
+    /// <param name="run">The similar messages, which are a subset of <paramref name="messages"/>.</param>
     public IEnumerable<string> Abridge(IReadOnlyList<string> messages, IReadOnlyList<string> run)
     {
         var omitted = run.Skip(CountShown(run.Count)).ToList();
@@ -90,11 +94,11 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
         return $"\e[{code}m{text}\e[0m";
     }
 
-    /// <summary>A line of its own; what would steer a terminal is shown as text.</summary>
+    /// <summary>Writes one line, with control characters escaped.</summary>
     public void WriteLine(string text = "", Tone tone = Tone.Plain) =>
         Output.WriteLine(Paint(Readable.Line(text), tone));
 
-    /// <summary>The same, broken between words where a terminal ends.</summary>
+    /// <summary>Writes a text with control characters escaped, wrapped between words to the terminal's width.</summary>
     /// <param name="prefix">Begins the first line. The others are indented by its length.</param>
     public void WriteWrapped(string text, Tone tone = Tone.Plain, string prefix = "")
     {

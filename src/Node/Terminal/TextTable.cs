@@ -3,41 +3,42 @@ namespace Weir.Node.Terminal;
 /// <summary>A column of a table.</summary>
 internal sealed record Column(string Header)
 {
-    /// <summary>Never shortened: people copy it.</summary>
+    /// <summary>Whether the cells should not be shortened, because people copy them.</summary>
     public bool IsWhole { get; init; }
 
-    /// <summary>Where the screen is too narrow for all columns, the one with the highest is left out first; those of 0
-    /// stay.</summary>
+    /// <summary>The priority for omitting the column on a narrow screen. The highest is omitted first, and 0 marks a
+    /// required column.</summary>
     public int LeftOut { get; init; }
 
-    /// <summary>Characters that it should have before another one is left out for it.</summary>
+    /// <summary>The width in characters that the column should get. Optional columns are omitted to make that
+    /// room.</summary>
     public int Wanted { get; init; } = 24;
 
     public static implicit operator Column(string header) => new(header);
 }
 
-/// <summary>A cell, in a colour if it says that something is wrong.</summary>
+/// <summary>A table cell, with a tone that determines its colour.</summary>
 internal readonly record struct Cell(string Text, Tone Tone = Tone.Plain)
 {
     public static implicit operator Cell(string text) => new(text);
 }
 
-/// <summary>A table for people. On a terminal it is as wide as that at the most: long cells lose their middle, then
-/// columns are left out; piped it has everything.</summary>
+/// <summary>Prints a table. To fit a terminal, it omits optional columns and cuts the middle out of long cells. Piped
+/// output is complete.</summary>
 internal sealed class TextTable(params Column[] columns)
 {
     private const string Gap = "  ";
     private const string Nothing = "-";
 
-    /// <summary>No cell is shortened below.</summary>
+    /// <summary>The width below which a cell is shortened only as a last resort.</summary>
     private const int ShortMin = 8;
 
     private readonly List<Cell[]> _rows = [];
 
-    /// <summary>Long cells continue on further lines, and keep their middle.</summary>
+    /// <summary>Whether long cells wrap onto further lines instead of being shortened.</summary>
     public bool Wraps { get; init; }
 
-    /// <param name="cells">As many as there are columns; what would steer a terminal is shown as text.</param>
+    /// <param name="cells">One cell for each column. Control characters are escaped.</param>
     public void Add(params Cell[] cells) =>
         _rows.Add([.. cells.Select(cell => cell with { Text = Readable.Line(cell.Text) })]);
 
@@ -54,7 +55,7 @@ internal sealed class TextTable(params Column[] columns)
             screen.WriteLine(Shorten($"too narrow for: {string.Join(", ", leftOut)}", screen.Width!.Value));
     }
 
-    /// <summary>The text with its middle replaced if it is longer than that.</summary>
+    /// <summary>Replaces the middle of a text with an ellipsis if it is longer than <paramref name="width"/>.</summary>
     public static string Shorten(string text, int width)
     {
         if (text.Length <= width) return text;
@@ -83,8 +84,8 @@ internal sealed class TextTable(params Column[] columns)
         return string.Join(Gap, cells).TrimEnd();
     }
 
-    /// <summary>Makes what is shown as wide as the screen at the most.</summary>
-    /// <returns>Headers of columns that found no room.</returns>
+    /// <summary>Omits and narrows columns until the table fits the screen.</summary>
+    /// <returns>The headers of the omitted columns.</returns>
     private List<string> Fit(List<int> shown, int[] widths, int width)
     {
         List<string> leftOut = [];
@@ -103,8 +104,8 @@ internal sealed class TextTable(params Column[] columns)
         }
     }
 
-    /// <summary>Takes from the widest column; from those that must stay readable only when nothing else is left.
-    /// </summary>
+    /// <summary>Narrows the widest column until the table fits. Columns at their minimum width are narrowed only as a
+    /// last resort.</summary>
     private void Shrink(List<int> shown, int[] widths, int width)
     {
         for (var over = shown.Sum(i => widths[i]) + Gap.Length * (shown.Count - 1) - width; over > 0; over--)

@@ -3,8 +3,8 @@ namespace Weir.Node.Terminal;
 /// <summary>The value of a flag, under the name by which the user has set it.</summary>
 internal sealed record WrittenSetting(string Name, string Value)
 {
-    /// <summary>The Compose file of a standalone node fills in two flags from <c>.env</c>, and also passes that file to
-    /// the container.</summary>
+    /// <summary>Finds the name under which the user set a flag. The Compose file of a standalone node fills in two
+    /// flags from <c>.env</c>, and also passes that file to the container.</summary>
     public static WrittenSetting Find(string flag, string value, Func<string, string?> environment)
     {
         var variable = flag switch
