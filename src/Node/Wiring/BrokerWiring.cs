@@ -19,7 +19,7 @@ internal sealed class BrokerWiring
     private readonly ClusterBlockOptions? _block;
     private readonly ClusterBlockOptions? _options;
 
-    /// <summary>For a trial, which never uses a broker.</summary>
+    /// <summary>Creates the wiring for a test run, which never uses a broker.</summary>
     public BrokerWiring()
     {
     }
@@ -42,7 +42,7 @@ internal sealed class BrokerWiring
 
     public Feature CreateFeature() => new RabbitMqFeature(_block);
 
-    /// <summary>Call it only if a broker is configured.</summary>
+    /// <summary>Opens the RabbitMQ fleet. Call it only if a broker is configured.</summary>
     public IFleet Open(NodeIdentity identity, SqliteSpool spool, string folder, NodeEvents events, TimeProvider time) =>
         BrokerFleet.Open(_options!, identity.Id, folder, spool.FirstId, events, time);
 

@@ -11,9 +11,10 @@ using Weir.Routing.Pipeline.Process;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>The parts of a node. They are their builder's, who disposes of them.</summary>
-/// <param name="Host">The tree of all that runs.</param>
-/// <param name="Running">Components, and what is shown beside them.</param>
+/// <summary>The parts of a built node. <see cref="NodeBuilder"/> owns these objects, and disposes of them.</summary>
+/// <param name="Host">The root of the node's supervision tree.</param>
+/// <param name="Running">Lists the running components, and the entries for node-level problems that are shown beside
+/// them.</param>
 internal sealed record BuiltNode(
     ProcessLog Log, IFleet Fleet, ClusterLinks Links, NodeDelivery Delivery, ClusterPart Cluster, OwnLogSource OwnLog,
     ComponentFactory Factory, Graph Graph, Supervisor Host, Func<IReadOnlyList<ComponentState>> Running)
@@ -26,7 +27,7 @@ internal sealed record BuiltNode(
 
     public required OrphanedLines Orphans { get; init; }
 
-    /// <summary>Null in a trial.</summary>
+    /// <summary>Null in a test run, such as a validation or a dry run.</summary>
     public AlertService? Alerts { get; init; }
 
     /// <summary>Runs the components and the node's own log until the stop.</summary>
@@ -38,11 +39,13 @@ internal sealed record BuiltNode(
         WatchAsync("own log", Host.CreateChild("own log", "loop")
             .RunAsync(OwnLog.RunAsync, RestartPolicy.Forever, stop)));
 
-    /// <summary>Runs a loop that the node can work without. If restarts do not help, it is a failed task.</summary>
+    /// <summary>Runs a loop that the node can work without. If it keeps failing after restarts, it is reported as a
+    /// failed task.</summary>
     public Task SuperviseAsync(string name, Func<CancellationToken, Task> run, CancellationToken stop) =>
         WatchAsync(name, Host.CreateChild(name, "loop").RunAsync(run, FewRestarts, stop));
 
-    /// <summary>Waits for a task of the node. Its fault is logged at once, and ends nothing else.</summary>
+    /// <summary>Waits for a background task of the node. If the task fails, that is logged and reported, and the node
+    /// continues.</summary>
     public async Task WatchAsync(string name, Task task)
     {
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

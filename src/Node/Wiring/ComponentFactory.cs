@@ -9,14 +9,15 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>The features of one node: it makes their components for the graph, and their routes.</summary>
+/// <summary>Creates the components and admin routes of one node from its features.</summary>
 internal sealed class ComponentFactory : IDisposable
 {
     private readonly FileWatches _watches;
     private readonly Feature[] _features;
     private readonly Dictionary<string, Func<IComponentHost, IComponent>> _makers;
 
-    /// <param name="open">Makes the client of a component's endpoint; null: one that pushes.</param>
+    /// <param name="open">Creates the client for a component's endpoint. If null, the normal push client is
+    /// used.</param>
     public ComponentFactory(
         ProcessLog log, OwnLogSource own, AdminAccess access, NodeDelivery delivery, TimeProvider time,
         Func<string, IEndpointOptions, IPushClient>? open = null, NodeTies? ties = null)
@@ -32,7 +33,7 @@ internal sealed class ComponentFactory : IDisposable
         _makers = _features.SelectMany(feature => feature.CreateMakers(context)).ToDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>Every name that the catalog knows; a test holds the two together.</summary>
+    /// <summary>The names of all components that can be created. A test checks that they match the catalog.</summary>
     public IEnumerable<string> Names => _makers.Keys;
 
     public IComponent Make(string name, IComponentHost host) => _makers[name](host);

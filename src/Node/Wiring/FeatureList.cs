@@ -36,8 +36,9 @@ using Weir.Node.Sources.Syslog;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>The features of Weir, a line each.</summary>
-/// <remarks>Checking and Migration build nodes of these, so they stand above the list.</remarks>
+/// <summary>Lists the features of Weir, one on each line.</summary>
+/// <remarks>Checking and Migration are not listed, because they build nodes from these features and so depend on this
+/// list.</remarks>
 internal static class FeatureList
 {
     public static Feature[] Create(NodeTies ties) =>

@@ -22,7 +22,7 @@ using Weir.Routing.Pipeline.Process;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>Builds a node: that of <c>weir run</c>, and those of trials, which leave out what is optional.</summary>
+/// <summary>Builds a node, either for <c>weir run</c> or for a test run, which omits the optional parts.</summary>
 internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptions Spool)
 {
     public LabelSets Labels { get; init; } = new();
@@ -33,25 +33,28 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 
     public NodeTies Ties { get; init; } = new();
 
-    /// <summary>The one place where a node alone, a member of a cluster and a node with a broker differ.</summary>
+    /// <summary>Opens the node's fleet. This is the only difference between a standalone node, a cluster member and a
+    /// node with a broker.</summary>
     public Func<NodeIdentity, SqliteSpool, IFleet> OpenFleet { get; init; } = (_, _) => new NoFleet();
 
-    /// <summary>Makes the client of a component's endpoint; null: one that pushes.</summary>
+    /// <summary>Creates the client for a component's endpoint. If null, the normal push client is used.</summary>
     public Func<string, IEndpointOptions, IPushClient>? OpenEndpoint { get; init; }
 
-    /// <summary>Where the admin endpoint listens, once it does.</summary>
+    /// <summary>Returns the address of the admin endpoint, once it is listening.</summary>
     public Func<Uri> Address { get; init; } = () => new Uri("http://localhost/");
 
-    /// <summary>What is shown before the components.</summary>
+    /// <summary>Returns the status entries that are listed before the components.</summary>
     public Func<IEnumerable<ComponentState>> Shown { get; init; } = () => [];
 
-    /// <summary>Keeps the configurations that a server gives. Null: it is a trial, of which nobody learns.</summary>
+    /// <summary>The folder that caches configurations from a server. Null in a test run, which no other node or server
+    /// learns about.</summary>
     public string? ServedPath { get; init; }
 
-    /// <summary>Keeps delivered lines; null: nothing does. It is the caller's.</summary>
+    /// <summary>The embedded store, or null if there is none. The caller owns it.</summary>
     public LogStore? Store { get; init; }
 
-    /// <summary>Null: the store gets only what is pushed to it.</summary>
+    /// <summary>The settings of <c>--store.copy</c>. If null, the store gets only the lines that are pushed to
+    /// it.</summary>
     public CopySettings? Copy { get; init; }
 
     /// <summary>The storage is new, and the sources continue from no other collector's positions.</summary>
@@ -66,8 +69,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <summary>Called after each commit of the spool.</summary>
     public Action? Committed { get; init; }
 
-    /// <summary>Builds the node, lets it be used, and takes it apart from the bottom up: sources first.</summary>
-    /// <param name="use">Starts what it needs: nothing runs yet.</param>
+    /// <summary>Builds the node, passes it to <paramref name="use"/>, and then disposes its parts in reverse order,
+    /// sources first.</summary>
+    /// <param name="use">Uses the node. It must start the parts that it needs, because nothing is running yet.</param>
     /// <exception cref="IOException">The storage or the fleet cannot be opened.</exception>
     public async Task<T> BuildAsync<T>(Func<BuiltNode, Task<T>> use)
     {
@@ -88,7 +92,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var maintenance =
             Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, Log, time);
 
-        // The cluster tells others of the components, and components ask the cluster: this list stands between them.
+        // This list breaks a cycle: the cluster reports the components to others, and they query the cluster.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         if (links.Broker is null) shown.Add(BrokerWiring.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part()).Select(FitRemedies)];
@@ -216,12 +220,13 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         Ties.Stop();
     }
 
-    /// <summary>The same in a folder that goes with the node: no position is kept.</summary>
-    /// <param name="name">Of the folder, after <c>weir-</c>.</param>
+    /// <summary>Builds and uses a node in a temporary folder that is deleted afterwards, so no position is
+    /// kept.</summary>
+    /// <param name="name">The part of the folder's name after <c>weir-</c>.</param>
     public async Task<T> TryOutAsync<T>(string name, Func<BuiltNode, Task<T>> use) =>
         await TryOutAsync(CreateTemporaryFolder(name), use);
 
-    /// <param name="folder">An empty one, which is deleted afterwards.</param>
+    /// <param name="folder">An empty folder, which is deleted afterwards.</param>
     public async Task<T> TryOutAsync<T>(DirectoryInfo folder, Func<BuiltNode, Task<T>> use)
     {
         try
@@ -235,11 +240,11 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         }
     }
 
-    /// <summary>For a trial that runs no source.</summary>
+    /// <summary>Creates a minimal builder for a test run that starts no source.</summary>
     public static NodeBuilder Bare(ProcessLog log) =>
         new(log, new NodeEvents(log, new MetricRegistry()), new SpoolOptions { Directory = "" });
 
-    /// <summary>The framework's error does not name the path.</summary>
+    /// <summary>Creates a temporary folder. It adds the path to an error, because .NET's message omits it.</summary>
     private static DirectoryInfo CreateTemporaryFolder(string name)
     {
         try

@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>Tells the redactor and the remedies about the node's components and YAML documents. The redactor hides the
-/// values of all others.</summary>
+/// <summary>Registers the node's components and YAML documents with the redactor and the remedies. The redactor hides
+/// the values of anything that is not registered.</summary>
 internal static class NodeSchema
 {
     private static readonly Lazy<ComponentCatalog> Catalog =

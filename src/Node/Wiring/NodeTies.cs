@@ -10,10 +10,11 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>What ties components to the process and the fleet that they run in. A trial has none of it.</summary>
+/// <summary>The connections between components and the process and fleet that they run in. A test run uses the
+/// defaults.</summary>
 internal sealed record NodeTies
 {
-    /// <summary>What sources go on from where they have no positions yet.</summary>
+    /// <summary>Alloy's storage, from which sources resume if they have no position of their own.</summary>
     public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
 
     /// <summary>Whether the node runs the built-in configuration. A reload can change that.</summary>
@@ -29,7 +30,8 @@ internal sealed record NodeTies
     /// <summary>Ends the run, as SIGTERM does.</summary>
     public Action Stop { get; init; } = () => { };
 
-    /// <summary>Nothing is delivered, so sources must not tell others what they have read.</summary>
+    /// <summary>Whether this is a test run. Nothing is delivered then, so sources must not report their progress to
+    /// other systems.</summary>
     public bool IsTrial { get; init; }
 
     /// <summary>The node's storage folder; null until the node is built.</summary>
@@ -40,7 +42,7 @@ internal sealed record NodeTies
 
     public ClusterLinks Links { get; init; } = new();
 
-    /// <summary>Who does the work of clustered components; null: this node does it all.</summary>
+    /// <summary>Divides the work of clustered components among nodes. If null, this node does all of it.</summary>
     public IWorkSharing? Sharing { get; init; }
 
     /// <summary>Returns null in a trial, and until the node is built.</summary>
@@ -49,6 +51,6 @@ internal sealed record NodeTies
     /// <summary>Returns null on a node without a store.</summary>
     public Func<StoreUsage?> MeasureStore { get; init; } = () => null;
 
-    /// <summary>What a server of configurations is told.</summary>
+    /// <summary>The facts that the node reports to a configuration server.</summary>
     public NodeFacts Facts { get; init; } = NodeFacts.None;
 }

@@ -10,7 +10,8 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>What changes lines on their way. All of it is in Routing; a node adds files and chance.</summary>
+/// <summary>Registers the components that transform log lines. Routing implements them, and the node supplies file
+/// access and randomness.</summary>
 internal sealed class ProcessingFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()
