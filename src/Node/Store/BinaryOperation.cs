@@ -122,8 +122,8 @@ internal sealed class BinaryOperation(BinaryQuery query, int steps, Action<int> 
         return new StoreLimitException($"multiple matches for labels {{{labels}}} at {query.Operator}: {rule}");
     }
 
-    /// <param name="kept">The result of a comparison that holds.</param>
-    /// <returns>NaN: there is no value.</returns>
+    /// <param name="kept">The value to return if a filtering comparison holds.</param>
+    /// <returns>The result; NaN if there is no value.</returns>
     private double Calculate(double left, double right, double kept) =>
         double.IsNaN(left) || double.IsNaN(right) ? double.NaN
         : !_isFilter ? BinaryOperators.Apply(query.Operator, left, right)
@@ -135,6 +135,7 @@ internal sealed class BinaryOperation(BinaryQuery query, int steps, Action<int> 
     private static List<StoreSeries> DropEmpty(IEnumerable<StoreSeries> series) =>
         [.. series.Where(one => one.HasValues)];
 
-    /// <param name="IsMatched">Per step; also true where a comparison has removed the value.</param>
+    /// <param name="IsMatched">Whether the series has a match at each step, even where a comparison has removed the
+    /// value.</param>
     private sealed record Result(StoreSeries Series, bool[] IsMatched);
 }

@@ -4,12 +4,12 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>A field of lines.</summary>
+/// <summary>A field that was detected in log lines.</summary>
 /// <param name="Type">string, int, float, boolean, duration or bytes.</param>
-/// <param name="Path">In a JSON line, from the outermost object in.</param>
+/// <param name="Path">The field's path in a JSON line, beginning with the outermost key.</param>
 internal sealed record DetectedField(string Type, IReadOnlyList<string> Path)
 {
-    /// <summary>json, logfmt, or both; none where it is structured metadata.</summary>
+    /// <summary>The parsers that find the field: json, logfmt or both. Empty for structured metadata.</summary>
     public SortedSet<string> Parsers { get; init; } = new(StringComparer.Ordinal);
 
     public HashSet<string> Values { get; init; } = new(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ internal sealed class DetectedFields
     private void Note(FoundEntry entry, string field, string value, string? parser, IReadOnlyList<string> path)
     {
         var name = LineFields.NameOf(field);
-        // As a query names it: the label of the stream has the name itself.
+        // As in a query, a field gets a suffix if a stream label already has its name.
         if (parser is not null && entry.Stream!.TryGet(name, out _)) name += "_extracted";
         if (!Fields.TryGetValue(name, out var known))
             Fields[name] = known = new DetectedField(TypeOf(value), path);

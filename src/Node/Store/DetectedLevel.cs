@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Node.Store;
 
-/// <summary>The metadata <c>detected_level</c>, which Loki stores. Here it is found out when a query asks for
-/// it.</summary>
+/// <summary>The metadata <c>detected_level</c>. Loki stores it, while the embedded store computes it when a query asks
+/// for it.</summary>
 internal static class DetectedLevel
 {
     public const string Name = LineLevels.Detected;

@@ -8,8 +8,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>What Grafana's Logs Drilldown asks of Loki besides queries and volumes: labels and fields that are there,
-/// and limits.</summary>
+/// <summary>The Loki routes that Grafana's Logs Drilldown needs besides queries and volumes: detected labels, detected
+/// fields and limits.</summary>
 internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimeProvider time) : IAdminRoutes
 {
     private const int LinesDefault = 100;
@@ -50,7 +50,7 @@ internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimePr
         await AdminServer.JsonAsync(context, new JsonObject { ["detectedLabels"] = new JsonArray([.. labels]) });
     }
 
-    /// <param name="answer">Makes the answer from the fields found and the limit asked for.</param>
+    /// <param name="answer">Builds the response from the detected fields and the requested limit.</param>
     private async Task DetectAsync(
         HttpContext context, Func<IEnumerable<KeyValuePair<string, DetectedField>>, int, JsonObject> answer)
     {

@@ -4,14 +4,15 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Node.Store;
 
-/// <summary>Remembers the totals of the errors in each <see cref="PartRun"/>. The web UI keeps asking which errors are
-/// new, which must not read every summary each time. Any thread.</summary>
+/// <summary>Caches the totals of the errors in each <see cref="PartRun"/>. The web UI repeatedly asks which errors are
+/// new, and that must not read every summary each time. Thread-safe.</summary>
 internal sealed class ErrorTotalsCache
 {
-    /// <summary>8 MB. A full store of a host with 300 kinds needs a fifth of it.</summary>
+    /// <summary>The limit on cached totals, about 8 MB. A full store of a host with 300 kinds needs a fifth of
+    /// that.</summary>
     private const int TotalsMax = 200_000;
 
-    /// <summary>What a run takes by itself, counted in totals.</summary>
+    /// <summary>The memory overhead of one run, measured in totals.</summary>
     private const int RunCost = 4;
 
     private readonly Lock _gate = new();
@@ -19,8 +20,9 @@ internal sealed class ErrorTotalsCache
     private KindTable _kinds = new();
     private int _totals;
 
-    /// <summary>Starts again if a limit was reached, which also forgets evicted runs.</summary>
-    /// <returns>The kinds for one query.</returns>
+    /// <summary>Prepares the cache for a query. It is cleared if a limit was reached, which also drops evicted
+    /// runs.</summary>
+    /// <returns>The table of kinds that the query must use.</returns>
     public KindTable Open()
     {
         lock (_gate)

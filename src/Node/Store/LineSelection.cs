@@ -2,15 +2,16 @@ using System.Text;
 
 namespace Weir.Node.Store;
 
-/// <summary>A query does not fit into what one answer may hold; the message goes to the client.</summary>
+/// <summary>A query exceeds a limit, or cannot be evaluated. The message is sent to the client.</summary>
 internal sealed class StoreLimitException(string message) : Exception(message);
 
-/// <summary>The newest, or oldest, entries of what it is shown: all that memory holds of a query's result.</summary>
-/// <remarks>Two entries of a stream that are the same in time and text are one, as in Loki's answers. Entries of one
-/// instant keep the order in which they came.</remarks>
+/// <summary>Keeps the newest, or oldest, of the entries added to it, up to a limit. This is all of a query's result
+/// that is held in memory.</summary>
+/// <remarks>As in Loki, two entries of a stream with the same time and text count as one. Entries with the same
+/// timestamp keep their order of arrival.</remarks>
 internal sealed class LineSelection(bool isForward, int limit)
 {
-    /// <summary>Bytes of the lines that one answer may have.</summary>
+    /// <summary>The size limit for the lines of one response, in bytes.</summary>
     public const long BytesMax = 64 * 1024 * 1024;
 
     private readonly SortedSet<Selected> _kept = new(Comparer<Selected>.Create(
@@ -28,13 +29,13 @@ internal sealed class LineSelection(bool isForward, int limit)
 
     public bool IsFull => _kept.Count == limit;
 
-    /// <summary>In the order of the direction.</summary>
+    /// <summary>The entries, in the order of the query's direction.</summary>
     public IEnumerable<FoundEntry> Entries => _kept.Select(selected => selected.Entry);
 
-    /// <summary>Whether an entry of this time could still be among them.</summary>
+    /// <summary>Whether an entry with this timestamp could still be selected.</summary>
     public bool Wants(long timestamp) => _kept.Count < limit || _sign * timestamp <= _kept.Max!.Rank;
 
-    /// <exception cref="StoreLimitException">The lines are too long to be answered at once.</exception>
+    /// <exception cref="StoreLimitException">The lines exceed the size limit of a response.</exception>
     public void Add(FoundEntry entry)
     {
         if (!Wants(entry.Timestamp)) return;
@@ -47,7 +48,8 @@ internal sealed class LineSelection(bool isForward, int limit)
             throw new StoreLimitException($"the result exceeds {BytesMax} bytes: use a lower limit");
     }
 
-    /// <summary>Streams in the order of their first entry, each with its entries in order.</summary>
+    /// <summary>Groups the entries by stream. Streams are ordered by their first entry, and each has its entries in
+    /// order.</summary>
     public IEnumerable<IEnumerable<FoundEntry>> Streams() => _kept
         .GroupBy(selected => selected.Stream, selected => selected.Entry, StringComparer.Ordinal);
 

@@ -8,22 +8,25 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Store;
 
-/// <summary>The most recent logs of the node, in one SQLite file: the latest pushes as they came, and older lines in
-/// blocks. For some days, not a Loki. Any thread.</summary>
+/// <summary>Stores the node's most recent logs in one SQLite file: the latest pushes as they arrived, and older lines
+/// in blocks. It is meant for a few days of logs, not as a replacement for Loki. Thread-safe.</summary>
 /// <seealso href="docs/decisions/0090-store-blocks.md"/>
 internal sealed class LogStore : IDisposable
 {
-    /// <summary>What the files may take by default: 1 GiB.</summary>
+    /// <summary>The default size limit of the store's files: 1 GiB.</summary>
     public const long BytesMaxDefault = 1L << 30;
 
-    /// <summary>Parts that one push merges or removes on a full disk, besides those for its own size.</summary>
+    /// <summary>How many parts one push may merge or remove on a full disk, in addition to those needed for its own
+    /// size.</summary>
     private const int RoomAttemptsMin = 16;
 
-    /// <summary>Labels that do not fit the cache become garbage at over 100 MB a second. Collecting it early may take
-    /// a quarter of that time, and keeps the peak 20 MB lower.</summary>
+    /// <summary>The gap factor of <see cref="GarbagePace"/> once the label cache overflows. Uncached labels become
+    /// garbage at over 100 MB a second. Collecting it early may take a quarter of the time, and keeps the peak 20 MB
+    /// lower.</summary>
     private const int OverflowGapFactor = 3;
 
-    /// <summary>A file that cannot be opened is no error here: the store stays closed, and has a note.</summary>
+    /// <summary>Opens the store. If its file cannot be opened, nothing is thrown: the store stays closed, and reports a
+    /// fault.</summary>
     public LogStore(string path, LabelSets labelSets, long bytesMax = BytesMaxDefault)
         : this(path, labelSets, new StoreLimits(bytesMax))
     {
@@ -53,16 +56,17 @@ internal sealed class LogStore : IDisposable
 
     public ErrorTotalsCache ErrorTotals { get; } = new();
 
-    /// <summary>Older lines are in no answer, even if their block is still stored. In ns since the epoch.</summary>
+    /// <summary>Returns the retention cutoff, in ns since the epoch. Queries omit older lines, even if their block is
+    /// still stored.</summary>
     public Func<long> GetKeptFrom { get; set; } = () => long.MinValue;
 
-    /// <summary>It has no line, and has lost none. It does not block.</summary>
+    /// <summary>Whether the store has no lines, and has lost none. It does not block.</summary>
     public bool IsEmpty => Catalog.Bytes == 0 && Recovery.Loss.Describe(long.MinValue, long.MaxValue) is null;
 
     public IReadOnlyList<string> Tenants => [.. Catalog.List().Select(part => part.Tenant).Distinct()];
 
     /// <summary>The time of the oldest entry; <see cref="long.MaxValue"/> when there is none.</summary>
-    /// <param name="tenant">Null: all.</param>
+    /// <param name="tenant">Null for all tenants.</param>
     public long FindOldest(string? tenant, bool includesReserve)
     {
         var keptFrom = GetKeptFrom();
@@ -73,7 +77,7 @@ internal sealed class LogStore : IDisposable
     }
 
     /// <summary>Stores a push that <see cref="PushDecoder"/> has checked.</summary>
-    /// <remarks>On a full disk the newest are kept too: the oldest make room.</remarks>
+    /// <remarks>On a full disk, the oldest lines are removed to make room for the newest.</remarks>
     /// <exception cref="IOException">The store is closed, or the disk is full or failed. Nothing is stored.
     /// </exception>
     /// <returns>The id of the push. Later pushes have higher ids.</returns>
@@ -100,13 +104,13 @@ internal sealed class LogStore : IDisposable
     }
 
     /// <summary>The parts that overlap a period, in their order of arrival.</summary>
-    /// <param name="tenant">Null: all.</param>
-    /// <param name="from">Inclusive, ns since the epoch.</param>
-    /// <param name="to">Exclusive.</param>
+    /// <param name="tenant">Null for all tenants.</param>
+    /// <param name="from">The inclusive start, in ns since the epoch.</param>
+    /// <param name="to">The exclusive end.</param>
     public List<StorePart> List(string? tenant, long from, long to) =>
         Catalog.List().FindAll(part => part.Overlaps(from, to) && (tenant is null || part.Tenant == tenant));
 
-    /// <summary>It does not block.</summary>
+    /// <summary>Lists the store's current faults, without blocking.</summary>
     public IEnumerable<Fault> ListNotes(DateTimeOffset now)
     {
         if (ShortHistory.FindNote(now) is { } evicted) yield return evicted;
@@ -118,8 +122,8 @@ internal sealed class LogStore : IDisposable
         yield return kind.Create().With("count", Catalog.DamagedParts);
     }
 
-    /// <summary>The reserve has only some services, so it says nothing about the rate or the time that the store
-    /// holds.</summary>
+    /// <summary>Measures the store's size and growth. The reserve has only some services, so it is excluded from the
+    /// rate and from the time span.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public StoreUsage Measure(DateTimeOffset now)
     {

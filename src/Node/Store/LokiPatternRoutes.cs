@@ -14,7 +14,7 @@ internal sealed class LokiPatternRoutes(ILineStore store, TimeProvider time) : I
 {
     private const int PatternsMax = 300;
 
-    /// <summary>A range with more steps gets a multiple of the step.</summary>
+    /// <summary>The limit on steps. A longer range uses a multiple of the requested step.</summary>
     private const int StepsMax = 360;
 
     private const long Second = UnixNanoseconds.PerSecond;
@@ -67,7 +67,8 @@ internal sealed class LokiPatternRoutes(ILineStore store, TimeProvider time) : I
         }
         catch (StoreDamageException)
         {
-            // Loki's patterns are a sample, and its answer has no field for a warning.
+            // Damage is ignored, because Loki's patterns are only a sample, and its response has no field for a
+            // warning.
         }
 
         return new JsonArray([.. counter.Table.Complete(PatternsMax).Select(pattern => new JsonObject

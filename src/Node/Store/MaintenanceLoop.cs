@@ -31,7 +31,7 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         _log = log;
         _time = time;
         store.Catalog.NeedsWork += _needsWork.Set;
-        // Pushes of other senders pass no spool, whose commits pace the collector.
+        // Pushes from other senders bypass the spool, whose commits otherwise pace garbage collection.
         store.Catalog.Added = new GarbagePace(time).Look;
         var supervisor = parent.CreateChild("store", "loop");
         _running = Task.Run(() => supervisor.RunAsync(RunAsync, RestartPolicy.Forever, _stop.Token));
@@ -45,9 +45,9 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         _stop.Dispose();
     }
 
-    /// <summary>The threads of the pool are for delivery, so it has its own. That thread also waits between runs:
-    /// <c>ArrayPool</c> keeps a buffer of each size for each thread, and those of an ended thread are garbage.
-    /// </summary>
+    /// <summary>Runs the maintenance on a dedicated thread, to leave the thread pool free for delivery. The same thread
+    /// also waits between runs, because <c>ArrayPool</c> caches a buffer of each size per thread, and those of an ended
+    /// thread become garbage.</summary>
     private Task RunAsync(CancellationToken cancel) =>
         Task.Factory.StartNew(() => Run(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -79,8 +79,8 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         _loggedCodes = [.. warnings.Select(note => note.Code)];
     }
 
-    /// <summary>Fills the <see cref="ErrorTotalsCache"/>, so that even the first list of errors costs only what its
-    /// period holds.</summary>
+    /// <summary>Fills the <see cref="ErrorTotalsCache"/>, so that even the first list of errors has to read only its
+    /// own period.</summary>
     private void TotalErrors(CancellationToken cancel)
     {
         using var timeUp = new CancellationTokenSource(TotalTimeMax, _time);

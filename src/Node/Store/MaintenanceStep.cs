@@ -4,11 +4,11 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Store;
 
-/// <summary>One kind of work of the <see cref="StoreMaintenance"/>. After a failure it backs off, and the other kinds
-/// go on. Not thread-safe.</summary>
+/// <summary>One kind of work of the <see cref="StoreMaintenance"/>. After a failure it backs off, while the other kinds
+/// continue. Not thread-safe.</summary>
 /// <param name="task">Completes the sentence "the store cannot …".</param>
-/// <param name="tryWork">Does a small piece of the work; false if there is none.</param>
-/// <param name="getNow">In ns since the epoch.</param>
+/// <param name="tryWork">Does a small piece of the work. Returns false if there is none.</param>
+/// <param name="getNow">Returns the current time, in ns since the epoch.</param>
 internal sealed class MaintenanceStep(string task, Func<bool> tryWork, Func<long> getNow)
 {
     public static readonly TimeSpan DelayMin = TimeSpan.FromSeconds(30);
@@ -23,8 +23,8 @@ internal sealed class MaintenanceStep(string task, Func<bool> tryWork, Func<long
     /// <summary>Discards unfinished work after a failure.</summary>
     public Action? CleanUp { get; init; }
 
-    /// <summary>The last one. Only the end of the work clears it, because each attempt can fail at its last piece.
-    /// </summary>
+    /// <summary>The last failure. It is cleared only when all the work is done, because each attempt can fail at its
+    /// last piece.</summary>
     public Exception? Failure { get; private set; }
 
     public int Failures { get; private set; }

@@ -3,16 +3,16 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>Answers metric queries by counting: each step looks at the entries of its range.</summary>
+/// <summary>Evaluates LogQL metric queries. Each step aggregates the entries in its range.</summary>
 internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> read)
 {
-    /// <summary>Steps of one answer, as Loki has it.</summary>
+    /// <summary>The limit on steps in one response, as in Loki.</summary>
     public const int StepsMax = 11_000;
 
-    /// <summary>Series that one query may count.</summary>
+    /// <summary>The limit on series in one query.</summary>
     public const int SeriesMax = 10_000;
 
-    /// <summary>Their steps: two million are 48 MB.</summary>
+    /// <summary>The limit on values, series times steps, in one query. Two million take 48 MB.</summary>
     public const int ValuesMax = 2_000_000;
 
     private const string UnwrappedCopy = "__unwrapped__";
@@ -22,7 +22,7 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
     private int _series;
     private int _values;
 
-    /// <param name="steps">Instants, ns since the epoch, rising.</param>
+    /// <param name="steps">The ascending evaluation times, in ns since the epoch.</param>
     /// <exception cref="StoreLimitException">The answer has too many series, or a match is ambiguous.</exception>
     public IReadOnlyList<StoreSeries> Evaluate(LogQlQuery query, IReadOnlyList<long> steps) => query switch
     {
@@ -42,16 +42,18 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
         _ => throw new InvalidOperationException("expected a metric query, found a log query"),
     };
 
-    /// <summary>The instants of a range query.</summary>
+    /// <summary>Returns the evaluation times of a range query.</summary>
     public static IReadOnlyList<long> Steps(long from, long to, long step) =>
         [.. Enumerable.Range(0, (int)((to - from) / step) + 1).Select(i => from + i * step)];
 
-    /// <summary>A sum of sums is a sum, so the range function can take the grouping, as in Loki.</summary>
+    /// <summary>Whether the range function can apply the outer grouping itself, as in Loki. That works for a sum of
+    /// sums.</summary>
     private static bool CanGroupLines(AggregateQuery outer, RangeQuery range) =>
         outer.Function == "sum" && range.By is null
         && range.Function is "count_over_time" or "rate" or "bytes_over_time" or "bytes_rate" or "sum_over_time";
 
-    /// <summary><c>unwrap</c> removes its label, but Loki keeps a label that the lines are grouped by.</summary>
+    /// <summary>Rewrites the stages so that an unwrapped label survives if the query groups by it, as in Loki.
+    /// Otherwise <c>unwrap</c> removes its label.</summary>
     private static LogQuery KeepGroupLabels(RangeQuery query)
     {
         if (query.By is null || query.IsWithout) return query.Lines;
@@ -72,10 +74,11 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
         return query.Lines with { Stages = stages };
     }
 
-    /// <param name="outer">Joins the series of an unwrapped query; null: each series is in the result.</param>
+    /// <param name="outer">The aggregation that combines the series of an unwrapped query; null returns each series
+    /// separately.</param>
     private List<StoreSeries> EvaluateRange(RangeQuery query, IReadOnlyList<long> steps, AggregateQuery? outer = null)
     {
-        // The first instant that any step sees, and the one behind the last.
+        // The first instant that any step covers, and the instant after the last.
         var offset = UnixNanoseconds.Of(query.Offset);
         var (from, to) = (steps[0] - UnixNanoseconds.Of(query.Range) - offset + 1, steps[^1] - offset + 1);
         var entries = new EntryQuery(KeepGroupLabels(query), from, to)
@@ -94,7 +97,8 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
         return counts.Sum();
     }
 
-    /// <summary>1 at the steps without a line, with the labels that the selector names once and exactly.</summary>
+    /// <summary>Evaluates <c>absent_over_time</c>: 1 at the steps without a line, with the labels for which the
+    /// selector has a single equality matcher.</summary>
     private List<StoreSeries> EvaluateAbsence(RangeQuery query, IReadOnlyList<long> steps)
     {
         var present = EvaluateRange(query with { By = [], IsWithout = false }, steps).FirstOrDefault();

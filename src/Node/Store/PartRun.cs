@@ -4,14 +4,14 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Store;
 
-/// <summary>Consecutive parts of a tenant, whose errors are read together. Entries are joined oldest first, but a query
-/// needs the nearest first, so it goes from run to run.</summary>
+/// <summary>Consecutive parts of a tenant, whose errors are read together. Lines are joined into entries oldest first,
+/// but a query may need the newest first, so it proceeds run by run.</summary>
 internal sealed class PartRun
 {
     private const int PartsTypical = 16;
     private const int PartsMax = 48;
 
-    /// <summary>The lines of one entry are joined across at most so many parts on each side of a run.</summary>
+    /// <summary>The lines of one entry are joined across at most this many parts on each side of a run.</summary>
     private const int NeighboursMax = 16;
 
     private readonly List<StorePart> _all;
@@ -34,9 +34,9 @@ internal sealed class PartRun
 
     public long Newest { get; }
 
-    /// <summary>A part decides by itself whether it ends a run, so runs stay the same while others come and go.
-    /// </summary>
-    /// <param name="parts">Of one tenant, in their order of arrival.</param>
+    /// <summary>Divides parts into runs. A hash of each part decides whether it ends a run, so runs stay stable while
+    /// other parts are added and removed.</summary>
+    /// <param name="parts">The parts of one tenant, in their order of arrival.</param>
     public static IEnumerable<PartRun> Divide(List<StorePart> parts)
     {
         var start = 0;
@@ -50,7 +50,8 @@ internal sealed class PartRun
         }
     }
 
-    /// <summary>Its parts, between those that can have other lines of its entries.</summary>
+    /// <summary>Lists the run's parts, together with the neighbouring parts that can hold other lines of its
+    /// entries.</summary>
     public List<StorePart> ListWithNeighbours()
     {
         var (from, to) = PartSelection.AddReach(Oldest, Newest);
@@ -58,7 +59,7 @@ internal sealed class PartRun
             .FindAll(part => part.Overlaps(from, to));
     }
 
-    /// <returns>A number that changes whenever its errors can have changed.</returns>
+    /// <returns>A number that changes whenever the run's errors may have changed.</returns>
     public ulong GetSignature() => Hash(
     [
         Parts[0].FirstPush, Parts.Count,

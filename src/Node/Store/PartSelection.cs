@@ -7,7 +7,7 @@ namespace Weir.Node.Store;
 /// <summary>The streams that one query selects, and its access to their parts. Not thread-safe.</summary>
 internal sealed class PartSelection : IDisposable
 {
-    /// <summary>Streams whose selection is remembered, in about 0.5 MB.</summary>
+    /// <summary>The limit on streams whose selection is cached, about 0.5 MB.</summary>
     private const int DecisionsMax = 17_000;
 
     private readonly LogStore _store;
@@ -19,9 +19,9 @@ internal sealed class PartSelection : IDisposable
     private List<StorePart> _entered = [];
     private SelectedStreams? _ofEntered;
 
-    /// <param name="tenant">Null: all.</param>
-    /// <param name="from">Inclusive, ns since the epoch.</param>
-    /// <param name="to">Exclusive.</param>
+    /// <param name="tenant">Null for all tenants.</param>
+    /// <param name="from">The inclusive start, in ns since the epoch.</param>
+    /// <param name="to">The exclusive end.</param>
     public PartSelection(LogStore store, string? tenant, long from, long to, LogFilter filter)
     {
         _store = store;
@@ -34,11 +34,11 @@ internal sealed class PartSelection : IDisposable
 
     public PartReader Reader { get; }
 
-    /// <summary>Those of the period, in their order of arrival.</summary>
+    /// <summary>The parts that overlap the period, in their order of arrival.</summary>
     public List<StorePart> Parts { get; }
 
-    /// <summary>Covers the parts that were entered last. Their labels are read only if the store has too many streams
-    /// to know them all.</summary>
+    /// <summary>The selected streams, covering at least the parts of the last <see cref="Enter"/>. Those parts' labels
+    /// are read only if the store has too many streams to know them all.</summary>
     public SelectedStreams Streams => _ofEntered ??= SelectStreams();
 
     private KnownStreams Known => field ??= _store.Catalog.ListStreams();
@@ -51,9 +51,10 @@ internal sealed class PartSelection : IDisposable
     public static LineOrigin GetOrigin(StorePart part) =>
         new(part.Tenant == StoreRoutes.DefaultTenant ? "" : part.Tenant, part.FirstPush);
 
-    /// <summary>Lines lie oldest first, so a search for the newest would keep each of them for a moment. It reads the
-    /// end of a part first, and then rejects most others by their time.</summary>
-    /// <returns>The time at which that end begins.</returns>
+    /// <summary>Splits off the newest eighth of a part's time range. Lines are stored oldest first, so a search for the
+    /// newest would briefly keep each one. It reads this end first instead, and then rejects most other lines by their
+    /// time.</summary>
+    /// <returns>The time at which the newest slice begins.</returns>
     public static long SplitNewest(StorePart part, long from, long to)
     {
         const int Slices = 8;
@@ -64,7 +65,7 @@ internal sealed class PartSelection : IDisposable
     public IEnumerable<StorePart> ListNearestFirst(bool isForward) =>
         isForward ? Parts.OrderBy(part => part.Oldest) : Parts.OrderByDescending(part => part.Newest);
 
-    /// <summary>Call it before parts are read whose lines can form entries together.</summary>
+    /// <summary>Sets the current parts. Call this before reading parts whose lines can form entries together.</summary>
     public void Enter(List<StorePart> parts)
     {
         _entered = parts;
@@ -78,24 +79,26 @@ internal sealed class PartSelection : IDisposable
         return _isSelected[stream.Key] = _filter.Selects(stream.Labels);
     }
 
-    /// <summary>The level and the entry of a line can depend on a stream that is not selected itself.</summary>
+    /// <summary>Whether a stream has to be read. The level and the entry of a selected line can depend on a stream that
+    /// is not selected itself.</summary>
     public bool Needs(StreamRow stream) => Has(stream) || Streams.Sources.Contains(stream.SourceKey);
 
     public bool Needs(StorePart part) => Reader.MayHave(part, Needs);
 
     /// <summary>Enters a part, and checks its streams and its words.</summary>
-    /// <returns>False if it has no line of the answer.</returns>
+    /// <returns>False if the part cannot have a matching line.</returns>
     public bool TryEnter(StorePart part)
     {
         Enter([part]);
-        // Labels that are not in memory cost more than the words.
+        // Words are checked first if the labels are not cached, because reading labels costs more.
         return _store.Catalog.Labels.Find(part) is null
             ? Reader.MayHave(part, Streams.Required) && Reader.MayHave(part, Has)
             : Reader.MayHave(part, Has) && Reader.MayHave(part, Streams.Required);
     }
 
     /// <summary>Reads the part that was entered.</summary>
-    /// <returns>Valid until the next call. Empty if the part lacks a required text.</returns>
+    /// <returns>A <c>PushRequest</c> that is valid until the next call. Empty if the part lacks a required
+    /// text.</returns>
     public ReadOnlySpan<byte> Read(StorePart part, long from, long to)
     {
         var sources = FindSourcesOfPods(part);
@@ -106,7 +109,8 @@ internal sealed class PartSelection : IDisposable
         return Streams.Required.MayBeIn(request) ? request : [];
     }
 
-    /// <summary>Call it after all parts were read.</summary>
+    /// <summary>Describes the lines that damage may have removed from the result. Call this after all parts were
+    /// read.</summary>
     /// <returns>Null if no line of the period can be missing because of damage.</returns>
     public string? DescribeDamage(long from, long to) => _store.Recovery.Loss.Generation != _loss.Generation
         ? "the store has replaced its file during this query" : _loss.Describe(from, to) ?? Reader.DescribeDamage();

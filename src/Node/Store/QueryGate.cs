@@ -3,23 +3,25 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Store;
 
-/// <summary>Limits the queries of Loki's API that read lines. Each runs on a thread of its own, so the threads that
-/// deliver stay free.</summary>
+/// <summary>Limits the concurrency of the Loki API queries that read lines. Each runs on a dedicated thread, to leave
+/// the thread pool free for delivery.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "Its semaphore has no handle")]
 internal sealed class QueryGate(TimeProvider time)
 {
     public const int RunningMax = 4;
 
-    /// <summary>With those that wait. Logs Drilldown asks for a panel of each field at once.</summary>
+    /// <summary>The limit on running and waiting queries together. Logs Drilldown requests a panel for every field at
+    /// once.</summary>
     public const int AdmittedMax = 256;
 
-    /// <summary>With the wait for its turn; as Loki has it.</summary>
+    /// <summary>The timeout of a query, including its time in the queue, as in Loki.</summary>
     public static readonly TimeSpan TimeMax = TimeSpan.FromMinutes(1);
 
     private readonly SemaphoreSlim _turns = new(RunningMax);
     private int _admitted;
 
-    /// <param name="answer">It ends when <see cref="HttpContext.RequestAborted"/> says so.</param>
+    /// <param name="answer">The handler, which must stop when <see cref="HttpContext.RequestAborted"/> is
+    /// cancelled.</param>
     public async Task RunAsync(HttpContext context, RequestDelegate answer)
     {
         var left = context.RequestAborted;
@@ -53,7 +55,7 @@ internal sealed class QueryGate(TimeProvider time)
 
     private async Task AnswerInTurnAsync(HttpContext context, RequestDelegate answer)
     {
-        // A form is read first: behind a wait for it, the answer would go on on a shared thread.
+        // The form is read first, because after awaiting it, the handler would continue on a pool thread.
         await LokiAnswer.ParametersAsync(context, "query");
         await _turns.WaitAsync(context.RequestAborted);
         Task writing;
@@ -64,7 +66,7 @@ internal sealed class QueryGate(TimeProvider time)
         }
         finally
         {
-            _turns.Release(); // the lines are read: a caller that is slow to take its answer holds up nobody
+            _turns.Release(); // the lines have been read, so a slow client blocks no other query
         }
 
         await writing;

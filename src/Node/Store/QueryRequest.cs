@@ -10,7 +10,7 @@ internal sealed class QueryRequest
 {
     public const string MalformedTime = "start, end, time and since accept seconds, nanoseconds, RFC 3339 or durations";
 
-    /// <summary>Steps that a range is cut into where the request names no step.</summary>
+    /// <summary>The number of steps into which a range is divided if the request gives no step.</summary>
     private const int StepsDefault = 250;
 
     private const long Second = UnixNanoseconds.PerSecond;
@@ -21,25 +21,25 @@ internal sealed class QueryRequest
 
     public string Query { get; private init; } = "";
 
-    /// <summary>Inclusive.</summary>
+    /// <summary>The inclusive start of the range.</summary>
     public long From { get; private init; }
 
-    /// <summary>Exclusive; the instant of an instant query.</summary>
+    /// <summary>The exclusive end of the range, or the time of an instant query.</summary>
     public long To { get; private init; }
 
     public long Step { get; private init; }
 
-    /// <summary>The least time between two lines of the result; 0: all lines.</summary>
+    /// <summary>The minimum time between two lines of the result; 0 returns all lines.</summary>
     public long Interval { get; private init; }
 
     public bool IsForward => _direction == "forward";
 
     public int Limit { get; private set; }
 
-    /// <summary>Whether the query names the level of lines.</summary>
+    /// <summary>Whether the query mentions <c>detected_level</c>.</summary>
     public bool DetectsLevel => Query.Contains(DetectedLevel.Name, StringComparison.Ordinal);
 
-    /// <param name="span">How far a range reaches back where the request does not say.</param>
+    /// <param name="span">The default length of the range, in ns.</param>
     public static async Task<QueryRequest> ReadAsync(HttpContext context, TimeProvider time, long span)
     {
         var now = UnixNanoseconds.Of(time.GetUtcNow());
@@ -60,7 +60,7 @@ internal sealed class QueryRequest
         };
     }
 
-    /// <summary>Whether the query and its times can be used.</summary>
+    /// <summary>Checks that the query is present, and that its time range is valid.</summary>
     public bool TryCheckRange(out string fault)
     {
         fault = Query.Length == 0 ? "the parameter query is missing"
@@ -70,7 +70,7 @@ internal sealed class QueryRequest
         return fault.Length == 0;
     }
 
-    /// <summary>Whether all of it can be used.</summary>
+    /// <summary>Checks all parameters, and sets <see cref="Limit"/>.</summary>
     public bool TryCheck(int limitDefault, int limitMax, out string fault)
     {
         if (!TryCheckRange(out fault)) return false;
@@ -93,7 +93,7 @@ internal sealed class QueryRequest
         return fault.Length == 0;
     }
 
-    /// <summary>The instant behind one, unless time ends there.</summary>
+    /// <summary>Returns the next nanosecond, without overflowing.</summary>
     public static long Behind(long instant) => instant < long.MaxValue ? instant + 1 : instant;
 
     private static async Task<string> OneAsync(HttpContext context, string name)
@@ -110,7 +110,8 @@ internal sealed class QueryRequest
         return LogQlQuantity.TryDuration(text, out var duration) ? UnixNanoseconds.Of(duration) : -1;
     }
 
-    /// <summary>Longer whole numbers are nanoseconds, others seconds, as in Loki.</summary>
+    /// <summary>Parses a time. As in Loki, integers of more than 10 digits are nanoseconds, and other numbers are
+    /// seconds.</summary>
     private static long Time(string text, long otherwise)
     {
         if (text.Length == 0) return otherwise;
@@ -121,7 +122,8 @@ internal sealed class QueryRequest
         return Rfc3339.TryParse(System.Text.Encoding.UTF8.GetBytes(text), out var nanoseconds) ? nanoseconds : -1;
     }
 
-    /// <summary>To the millisecond, which is as fine as a number of seconds that large can be.</summary>
+    /// <summary>Converts seconds to nanoseconds, rounded to the millisecond, because a double of that size cannot hold
+    /// nanoseconds.</summary>
     private static long Nanoseconds(double seconds) =>
         double.Abs(seconds) < long.MaxValue / Second
             ? (long)Math.Round(seconds * 1000) * UnixNanoseconds.PerMillisecond : -1;

@@ -11,12 +11,13 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
 {
     public const int LimitDefault = 100;
 
-    /// <summary>Entries of one answer, as Loki has it.</summary>
+    /// <summary>The limit on entries in one response, as in Loki.</summary>
     public const int LimitMax = 5000;
 
     public const long HourNanoseconds = 3600 * UnixNanoseconds.PerSecond;
 
-    /// <summary>Grafana asks for the labels of a line apart from those of its stream.</summary>
+    /// <summary>The header with which Grafana asks for a line's own labels separately from those of its
+    /// stream.</summary>
     private const string EncodingFlags = "X-Loki-Response-Encoding-Flags";
     private const string Categorize = "categorize-labels";
 
@@ -70,7 +71,7 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
 
     private Task AnswerLinesAsync(HttpContext context, LogQuery query, QueryRequest request, bool isRange)
     {
-        // An instant query looks back as far as there is something: it asks for the newest lines.
+        // An instant query returns the newest lines, however far back they are.
         var (from, to) = isRange ? (request.From, request.To) : (0, QueryRequest.Behind(request.To));
         var selection = new LineSelection(request.IsForward, request.Limit);
         var entries = Prepare(new EntryQuery(query, from, to), context, request);

@@ -4,10 +4,10 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>Counts entries, or their bytes, over the range behind each step.</summary>
-/// <remarks>An entry is seen by a run of steps. Only where that run begins and ends is written down, so an entry costs
-/// the same whatever the steps; sums over the steps give the counts.</remarks>
-/// <param name="reserve">Asked before each new series, with the number of its values.</param>
+/// <summary>Counts entries, or their bytes, over the range that ends at each step.</summary>
+/// <remarks>An entry falls into the ranges of a run of consecutive steps. Only the start and end of that run are
+/// recorded, so an entry's cost does not depend on the run's length. Prefix sums then give the counts.</remarks>
+/// <param name="reserve">Called before each new series with its number of values, to enforce the limits.</param>
 internal sealed class RangeCounts(RangeQuery query, IReadOnlyList<long> steps, Action<int> reserve)
 {
     private readonly Dictionary<string, Counts> _series = new(StringComparer.Ordinal);
@@ -36,7 +36,7 @@ internal sealed class RangeCounts(RangeQuery query, IReadOnlyList<long> steps, A
         counts.Entries[end]--;
     }
 
-    /// <summary>Whether the same steps see all entries between two times.</summary>
+    /// <summary>Whether all entries between two times are counted by the same steps.</summary>
     public bool CountsAlike(long oldest, long newest) => StepsOf(oldest) == StepsOf(newest);
 
     public List<StoreSeries> Sum() => [.. _series.Values.Select(SeriesOf).Where(series => series.HasValues)];
@@ -58,7 +58,8 @@ internal sealed class RangeCounts(RangeQuery query, IReadOnlyList<long> steps, A
     private (int First, int End) StepsOf(long timestamp) =>
         (FirstStep(timestamp + _offset), FirstStep(timestamp + _offset + _range));
 
-    /// <summary>The first step at or behind an instant; the number of steps when there is none.</summary>
+    /// <summary>Returns the index of the first step at or after a time, or the number of steps if there is
+    /// none.</summary>
     private int FirstStep(long at)
     {
         var (low, high) = (0, steps.Count);
@@ -72,6 +73,7 @@ internal sealed class RangeCounts(RangeQuery query, IReadOnlyList<long> steps, A
         return low;
     }
 
-    /// <param name="Amounts">At each step, what enters its range less what has left it since the step before.</param>
+    /// <param name="Amounts">For each step, the amount that has entered its range since the previous step, minus the
+    /// amount that has left it.</param>
     private sealed record Counts(IReadOnlyDictionary<string, string> Labels, long[] Amounts, long[] Entries);
 }

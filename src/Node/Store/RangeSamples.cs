@@ -5,14 +5,14 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>Takes the numbers that a query unwraps from lines together, over the range behind each step.</summary>
-/// <param name="outer">Joins the series. Only its groups keep their labels and count towards the limits, so each line
-/// may be a series of its own. Null: each series is a group.</param>
-/// <param name="reserve">Asked before each new group, with the number of its values.</param>
+/// <summary>Aggregates the numbers that a query unwraps from lines, over the range that ends at each step.</summary>
+/// <param name="outer">The aggregation that combines the series. Only its groups keep their labels and count towards
+/// the limits, so each line may be its own series. If null, each series is a group.</param>
+/// <param name="reserve">Called before each new group with its number of values, to enforce the limits.</param>
 internal sealed class RangeSamples(
     RangeQuery query, AggregateQuery? outer, IReadOnlyList<long> steps, Action<int> reserve)
 {
-    /// <summary>Numbers that one query may read: 48 MB.</summary>
+    /// <summary>The limit on numbers that one query may read, about 48 MB.</summary>
     public const int NumbersMax = 2_000_000;
 
     private readonly Dictionary<string, SampleGroup> _groups = new(StringComparer.Ordinal);
@@ -98,7 +98,7 @@ internal sealed class RangeSamples(
         return values.Average(value => (value - mean) * (value - mean));
     }
 
-    /// <summary>Between the two values next to it, as Prometheus has it.</summary>
+    /// <summary>Computes a quantile by interpolating between the two nearest values, as Prometheus does.</summary>
     private static double Quantile(double[] sorted, double quantile)
     {
         if (quantile is < 0 or > 1) return quantile < 0 ? double.NegativeInfinity : double.PositiveInfinity;
@@ -108,7 +108,7 @@ internal sealed class RangeSamples(
         return sorted[below] + (sorted[above] - sorted[below]) * (rank - below);
     }
 
-    /// <param name="Series">The hash of its labels, which is how Loki tells series apart too.</param>
+    /// <param name="Series">The hash of the series' labels. Loki also distinguishes series by a hash.</param>
     private readonly record struct Sample(ulong Series, long At, double Value);
 
     private sealed record SampleGroup(IReadOnlyDictionary<string, string> Labels, List<Sample> Samples);

@@ -5,7 +5,7 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>What follows from the labels of the streams that a filter selects in some parts. It lists the streams only
+/// <summary>Derives facts from the labels of the streams that a filter selects in some parts. It lists the streams only
 /// if a result depends on them. Not thread-safe.</summary>
 /// <param name="listStreams">May list more streams than those parts have.</param>
 internal sealed class SelectedStreams(LogFilter filter, Func<IEnumerable<StreamRow>> listStreams)
@@ -18,14 +18,14 @@ internal sealed class SelectedStreams(LogFilter filter, Func<IEnumerable<StreamR
 
     public RequiredTexts Required => field ??= RequiredTexts.Of(filter, ListLabelsForFields());
 
-    /// <summary>Counts by level and pod answer the filter.</summary>
+    /// <summary>Whether the filter can be evaluated from the counts by level and pod alone.</summary>
     public bool IsDecidedByLevelAndPod =>
         _isDecidedByLevelAndPod ??= !filter.ReadsText && ListLabelsForFields().All(filter.IsDecidedByLevelAndPod);
 
-    /// <summary>The filter tells the lines of some streams apart by the pod in their metadata.</summary>
+    /// <summary>Whether the filter distinguishes the lines of some streams by the pod in their metadata.</summary>
     public bool DependsOnPod => _dependsOnPod ??= ListLabelsForFields().Any(filter.DependsOnPod);
 
-    /// <summary>A summary of errors answers the filter.</summary>
+    /// <summary>Whether the filter can be evaluated from a summary of errors alone.</summary>
     public bool IsDecidedWithoutText => _isDecidedWithoutText ??= DecidesWithoutText();
 
     private IEnumerable<LabelSet> ListLabelsForFields() =>

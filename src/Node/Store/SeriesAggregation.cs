@@ -2,7 +2,7 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>What functions make of series: they join, choose, order or rename them.</summary>
+/// <summary>Applies LogQL's vector functions, which aggregate, select, sort or relabel series.</summary>
 internal static class SeriesAggregation
 {
     public static IReadOnlyList<StoreSeries> Apply(AggregateQuery query, IReadOnlyList<StoreSeries> inner, int steps) =>

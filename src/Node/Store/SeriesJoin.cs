@@ -1,6 +1,7 @@
 namespace Weir.Node.Store;
 
-/// <summary>Joins the series of one group, value by value, so that they need not exist at the same time.</summary>
+/// <summary>Aggregates the series of one group value by value, so that they need not all be in memory at
+/// once.</summary>
 /// <param name="function">sum, avg, min, max, count, stddev or stdvar.</param>
 internal sealed class SeriesJoin(string function, int steps)
 {
@@ -9,7 +10,7 @@ internal sealed class SeriesJoin(string function, int steps)
     public static bool Supports(string function) =>
         function is "sum" or "avg" or "min" or "max" or "count" or "stddev" or "stdvar";
 
-    /// <param name="value">NaN is no value.</param>
+    /// <param name="value">The value. NaN means no value, and is ignored.</param>
     public void Add(int step, double value)
     {
         if (double.IsNaN(value)) return;

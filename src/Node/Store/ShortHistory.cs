@@ -4,18 +4,21 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Store;
 
-/// <summary>Remembers that the store has evicted lines of the last hour. One thread writes, and any reads.</summary>
+/// <summary>Remembers that the store has evicted lines that were less than an hour old. One thread writes, and any
+/// thread may read.</summary>
 internal sealed class ShortHistory
 {
     private const long Hour = 3600 * UnixNanoseconds.PerSecond;
 
     private volatile Eviction? _last;
 
-    /// <param name="newest">Of the evicted lines; like <paramref name="now"/>, in ns since the epoch.</param>
+    /// <param name="newest">The newest timestamp of the evicted lines. Like <paramref name="now"/>, it is in ns since
+    /// the epoch.</param>
     public void NoteEviction(StoredService service, long newest, StoredService heaviest, long now)
     {
         if (newest <= now - Hour) return;
-        // That a service loses lines to another is more important than that the other loses its own.
+        // A service that loses lines because of another is more important to report than the heaviest service losing
+        // its own.
         var last = _last;
         if (last is { IsOwn: false } && last.Until > now - Hour && service == heaviest) return;
         _last = new Eviction(service, heaviest, Math.Min(newest, now));

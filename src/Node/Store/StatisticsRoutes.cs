@@ -5,7 +5,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>Loki's <c>index/stats</c>: from it Grafana tells how much a query will read before it runs.</summary>
+/// <summary>Loki's <c>index/stats</c>, from which Grafana estimates how much a query will read before it
+/// runs.</summary>
 internal sealed class StatisticsRoutes(StoreReader reader, TimeProvider time) : IAdminRoutes
 {
     private const long HourNanoseconds = 3600 * UnixNanoseconds.PerSecond;

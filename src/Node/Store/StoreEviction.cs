@@ -2,8 +2,8 @@ using Weir.Node.Store.Parts;
 
 namespace Weir.Node.Store;
 
-/// <summary>Keeps the store within its budget. The oldest part goes first, but the lines of its small services stay in
-/// the <see cref="StoreReserve"/>. Not thread-safe.</summary>
+/// <summary>Keeps the store within its budget. The oldest part is evicted first, but the lines of its small services
+/// stay in the <see cref="StoreReserve"/>. Not thread-safe.</summary>
 internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHistory)
 {
     /// <summary>After a start, the labels of all blocks are read. A step reads about this many streams, which takes as
@@ -13,18 +13,18 @@ internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHisto
     // By tenant, the last push that the weights include.
     private readonly Dictionary<string, long> _weighed = new(StringComparer.Ordinal);
 
-    /// <summary>Created at the first eviction, when it is known how much content fits beside SQLite's own pages.
-    /// </summary>
+    /// <summary>The weights of the streams. They are created at the first eviction, when it is known how much content
+    /// fits beside SQLite's own pages.</summary>
     private StreamWeights Weights =>
         field ??= new(Math.Clamp(catalog.Bytes, 1, catalog.Limits.UsedBytesMax), 2 * catalog.Limits.StreamsMax);
 
-    /// <summary>From when no line is missing after a part's eviction. A line from the future says nothing about that.
-    /// </summary>
+    /// <summary>Returns the time from which no line is missing after a part's eviction. Timestamps in the future are
+    /// disregarded.</summary>
     public static long GetEnd(StorePart part, long now) =>
         part.Newest <= now ? part.Newest + 1 : Math.Min(part.Oldest, now);
 
     /// <summary>Evicts from one part, or weighs some parts.</summary>
-    /// <param name="now">ns since the epoch.</param>
+    /// <param name="now">The current time, in ns since the epoch.</param>
     /// <returns>False if there was nothing to do.</returns>
     public bool TryStep(List<StorePart> parts, Func<PartRewriter> getRewriter, long now)
     {
@@ -62,7 +62,8 @@ internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHisto
             shortHistory.NoteEviction(service, part.Newest, Weights.Heaviest ?? service, now);
     }
 
-    /// <summary>Weights are not stored. After a start, they follow from the parts in their order of arrival.</summary>
+    /// <summary>Adds new parts to the weights. Weights are not stored, so after a start they are recomputed from the
+    /// parts in their order of arrival.</summary>
     /// <returns>False if parts are left for the next step.</returns>
     private bool TryWeighAll(List<StorePart> parts)
     {

@@ -5,24 +5,26 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Store;
 
-/// <summary>Opens, merges, evicts, expires and shrinks the store, in steps of one block. Any thread; one step runs at a
-/// time.</summary>
+/// <summary>Opens, merges, evicts, expires and shrinks the store, in steps of one block. Thread-safe; one step runs at
+/// a time.</summary>
 /// <remarks>A push takes this lock only if the store is over its limit or damaged, or the disk is full.</remarks>
 internal sealed class StoreMaintenance : IDisposable
 {
-    /// <summary>Moving lines to the reserve frees nothing, so one push could have to fill the whole reserve. It takes
-    /// at most this many steps for each block of its own size, and the store briefly exceeds its limit.</summary>
+    /// <summary>The limit on steps that a push takes for each block of its own size, after which the store briefly
+    /// exceeds its limit. Moving lines to the reserve frees nothing, so one push could otherwise have to fill the whole
+    /// reserve.</summary>
     private const int StepsPerBlock = 32;
 
     private const int StepsPerPushMin = 2;
 
-    /// <summary>Returned to the file system in one step.</summary>
+    /// <summary>The most bytes that one step returns to the file system.</summary>
     private const int ShrunkBytesMax = 2 << 20;
 
-    /// <summary>Only a reader in another program, or one very large push, makes the log longer.</summary>
+    /// <summary>The size of the write-ahead log that triggers a checkpoint. Only a reader in another program, or one
+    /// very large push, makes it longer.</summary>
     private const long LogBytesMax = 16 << 20;
 
-    /// <summary>The reserves of the file and its log can take so much beyond the size limit.</summary>
+    /// <summary>How far the disk space reserved for the file and its log can exceed the size limit.</summary>
     private const long ExcessBytesMax = 11 << 20;
 
     private readonly Lock _gate = new();
@@ -42,7 +44,7 @@ internal sealed class StoreMaintenance : IDisposable
     private Fault? _pause;
     private volatile Fault? _note;
 
-    /// <param name="getNow">In ns since the epoch.</param>
+    /// <param name="getNow">Returns the current time, in ns since the epoch.</param>
     /// <param name="getKeptFrom">See <see cref="LogStore.GetKeptFrom"/>.</param>
     public StoreMaintenance(
         PartCatalog catalog, StoreRecovery recovery, ShortHistory shortHistory, Func<long> getNow,
@@ -74,7 +76,8 @@ internal sealed class StoreMaintenance : IDisposable
         ];
     }
 
-    /// <summary>Why the store is closed, or some work has failed or paused; null if all is well.</summary>
+    /// <summary>Why the store is closed, or why some work has failed or paused; null if there is no such
+    /// fault.</summary>
     public Fault? Note => _note;
 
     /// <summary>Whether a later run can have work without a request.</summary>
@@ -100,7 +103,7 @@ internal sealed class StoreMaintenance : IDisposable
         {
             while (!cancel.IsCancellationRequested && TryStep())
             {
-                // Locks are not fair, so a push that waits gets its chance here.
+                // Locks are not fair, so yielding lets a waiting push take the lock.
                 Thread.Yield();
             }
         }
@@ -125,7 +128,8 @@ internal sealed class StoreMaintenance : IDisposable
         bool TryRun(MaintenanceStep step) => _catalog.IsOpen && (step.TryRun() || _catalog.IsUnwritable);
     }
 
-    /// <summary>If the background has fallen behind the limit, frees as much as a push is about to add.</summary>
+    /// <summary>If background maintenance has fallen behind the size limit, frees as much space as a push is about to
+    /// add.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public void CatchUp(DecodedPush push)
     {
@@ -139,9 +143,9 @@ internal sealed class StoreMaintenance : IDisposable
         }
     }
 
-    /// <summary>Makes room on a full disk. If nothing is left to merge, lines go oldest first.</summary>
+    /// <summary>Makes room on a full disk. If nothing is left to merge, the oldest lines are removed.</summary>
     /// <returns>False if removing lines would not help a push of this size.</returns>
-    /// <exception cref="IOException">Even that does not fit the disk.</exception>
+    /// <exception cref="IOException">The disk is too full even for that change.</exception>
     public bool TryFreePages(int bytes)
     {
         const int PushOverheadBytes = 64 << 10;
@@ -165,7 +169,8 @@ internal sealed class StoreMaintenance : IDisposable
         }
     }
 
-    /// <summary>Lets the next steps remove the lines that are older than a time, ns since the epoch.</summary>
+    /// <summary>Lets the next steps remove the lines that are older than the given time, in ns since the
+    /// epoch.</summary>
     public void Expire(long before)
     {
         var parts = _catalog.List();
@@ -186,7 +191,8 @@ internal sealed class StoreMaintenance : IDisposable
         return new StoreConversion(isMerging ? "merging" : "shrinking", Math.Max(0, remaining), _note is not null);
     }
 
-    /// <summary>Frees its buffers, and discards an unfinished copy of the file. Further steps can follow.</summary>
+    /// <summary>Frees the buffers, and discards an unfinished copy of the file. The object can still be used
+    /// afterwards.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -223,14 +229,14 @@ internal sealed class StoreMaintenance : IDisposable
         return true;
     }
 
-    /// <returns>Always false, because it is the next write that cuts the log.</returns>
+    /// <returns>Always false, because the log is only truncated by the next write.</returns>
     private bool ShortenLog()
     {
         if (MeasureFile("-wal") > LogBytesMax) _catalog.UseFile(file => file.Checkpoint());
         return false;
     }
 
-    /// <summary>For a push, which fails if eviction does.</summary>
+    /// <summary>Frees space for a push. An eviction failure is thrown, and fails the push.</summary>
     private bool TryFreeSpace() => _expiry.TryRun() || _merging.TryRun() || TryEvict();
 
     private bool TryMerge()
@@ -261,7 +267,8 @@ internal sealed class StoreMaintenance : IDisposable
         }
     }
 
-    /// <summary>Whole parts go first, because deleting works even if no block can be written.</summary>
+    /// <summary>Removes expired lines. Whole parts go first, because deleting works even if no block can be
+    /// written.</summary>
     private bool TryExpire()
     {
         var reservedFrom = _getNow() - StoreLimits.ReservedAgeMax;
@@ -291,7 +298,8 @@ internal sealed class StoreMaintenance : IDisposable
         }
     }
 
-    /// <summary>A store without an age limit keeps its damaged file as long as a reserved line.</summary>
+    /// <summary>Deletes the damaged file once it has expired. Without an age limit, it is kept as long as reserved
+    /// lines are.</summary>
     private bool TryExpireDamage()
     {
         var keptFrom = _getKeptFrom();
@@ -300,7 +308,7 @@ internal sealed class StoreMaintenance : IDisposable
 
     private bool TryRecover()
     {
-        // Recovered lines are no late arrivals, so they expire at once.
+        // Recovered lines do not count as late arrivals, so they can expire at once.
         Volatile.Write(ref _expiringPush, Math.Max(_expiringPush, _recovery.Loss.RecoversBefore));
         return _recovery.TryRecover();
     }

@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Store;
 
-/// <summary>Tells whoever takes this node for a Loki that its store is off. A bare 404 looks like a wrong
+/// <summary>Tells clients of the Loki API that this node's store is off. A bare 404 would look like a wrong
 /// URL.</summary>
 internal sealed class StoreOffRoutes : IAdminRoutes
 {
@@ -20,7 +20,7 @@ internal sealed class StoreOffRoutes : IAdminRoutes
         MapOtlp(routes);
     }
 
-    /// <summary>Loki's OTLP endpoint is missing whether the store is on or off.</summary>
+    /// <summary>Explains that Loki's OTLP endpoint is not supported, whether the store is on or off.</summary>
     public static void MapOtlp(IEndpointRouteBuilder routes) => routes.Map("/otlp/{**rest}", context =>
         AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "this port does not accept OTLP: send it to an "
             + "otelcol.receiver.otlp, and forward its logs through otelcol.exporter.loki to loki.write"));

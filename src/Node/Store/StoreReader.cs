@@ -14,58 +14,61 @@ using Weir.Routing.Expressions.LogQl.Hints;
 
 namespace Weir.Node.Store;
 
-/// <summary>An entry that a query let through.</summary>
-/// <param name="Labels">The stream's, with what the stages made of them.</param>
+/// <summary>An entry that matches a query.</summary>
+/// <param name="Labels">The stream's labels, as modified by the query's stages.</param>
 internal sealed record FoundEntry(IReadOnlyDictionary<string, string> Labels, long Timestamp, string Line)
 {
-    /// <summary>As it was pushed, with its service.</summary>
+    /// <summary>The stream's labels as they were pushed, plus its service.</summary>
     public LabelSet? Stream { get; init; }
 
-    /// <summary>As it was pushed, with the level where it was asked for.</summary>
+    /// <summary>The structured metadata as it was pushed, plus the level if the query asked for it.</summary>
     public IReadOnlyList<Label> Metadata { get; init; } = [];
 
-    /// <summary>What the query unwraps; NaN: no number.</summary>
+    /// <summary>The number that the query unwraps; NaN if there is none.</summary>
     public double Number { get; init; } = double.NaN;
 
     /// <summary>Id of the last push in its part of the store.</summary>
     public long Push { get; init; }
 
-    /// <summary>The lines that it stands for, when they are only counted; it has no text then.</summary>
+    /// <summary>The group of lines that this entry represents if they are only counted. The entry then has no
+    /// text.</summary>
     public LineGroup? Group { get; init; }
 }
 
-/// <summary>What a selector finds.</summary>
-/// <param name="Pushes">The parts that hold an entry of it.</param>
-/// <param name="Bytes">Of lines.</param>
+/// <summary>The statistics of the entries that a selector matches.</summary>
+/// <param name="Pushes">The number of parts that hold a matching entry.</param>
+/// <param name="Bytes">The size of the matching lines.</param>
 internal sealed record StoreStatistics(int Streams, long Pushes, long Bytes, long Entries);
 
 /// <summary>Which entries a query of Loki's API reads.</summary>
-/// <param name="From">Inclusive, ns since the epoch.</param>
-/// <param name="To">Exclusive.</param>
+/// <param name="From">The inclusive start, in ns since the epoch.</param>
+/// <param name="To">The exclusive end.</param>
 internal sealed record EntryQuery(LogQuery Lines, long From, long To)
 {
-    /// <summary>Give each line its level: that takes a look at all of it.</summary>
+    /// <summary>Whether each line gets its <c>detected_level</c>, which requires scanning the whole line.</summary>
     public bool DetectsLevel { get; init; }
 
-    /// <summary>Whether all lines between two times count alike, so that groups can stand for them; null: each line is
-    /// wanted.</summary>
+    /// <summary>Tells whether all lines between two times are counted alike, so that a summary's group can replace
+    /// them. Null if every line is needed.</summary>
     public Func<long, long, bool>? CountsAlike { get; init; }
 
-    /// <summary>The labels that the caller reads of <see cref="FoundEntry.Labels"/>; null: all.</summary>
+    /// <summary>The labels that the caller reads from <see cref="FoundEntry.Labels"/>; null for all.</summary>
     public IReadOnlyList<string>? WantedLabels { get; init; }
 
-    /// <summary>Gets a warning if damaged lines are missing from the answer.</summary>
+    /// <summary>Receives a warning if damaged lines are missing from the result.</summary>
     public Action<string>? Warn { get; init; }
 }
 
-/// <summary>Runs a log query over the parts of the store. Summaries spare it those that they can.</summary>
+/// <summary>Runs a log query over the parts of the store. It uses summaries to avoid decoding parts where
+/// possible.</summary>
 internal sealed class StoreReader(LogStore store, LabelSets labelSets)
 {
-    /// <param name="found">Gets each entry, in no order of time.</param>
+    /// <param name="found">Receives each entry, in no particular order.</param>
     public void Read(string tenant, EntryQuery query, Action<FoundEntry> found, CancellationToken cancel) =>
         Read(tenant, query, null, found, cancel);
 
-    /// <summary>Begins at the end that is asked for, and stops when nothing nearer can come.</summary>
+    /// <summary>Fills a selection. It starts at the newest or oldest end, as requested, and stops when no remaining
+    /// part can improve the result.</summary>
     public void Select(string tenant, EntryQuery query, LineSelection selection, CancellationToken cancel) =>
         Read(tenant, query, selection, selection.Add, cancel);
 
@@ -95,7 +98,8 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     public StoreStatistics Measure(string tenant, StreamSelector selector, long from, long to, CancellationToken cancel)
     {
         var (pushes, last, bytes, entries) = (0L, 0L, 0L, 0L);
-        // Grafana asks for it while a query is typed, so streams outside the period count only if they are in memory.
+        // Grafana requests this while a query is being typed, so streams outside the period count only if they are in
+        // memory.
         var streams = store.Catalog.ListStreams().Rows
             .Where(stream => stream.Tenant == tenant && selector.IsMatch(stream.Labels))
             .Select(stream => stream.Labels.Hash).ToHashSet();
@@ -237,8 +241,8 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
         return labels;
     }
 
-    /// <summary>What one query keeps from part to part.</summary>
-    /// <param name="Entries">Null unless it detects levels.</param>
+    /// <summary>The state that one query keeps from part to part.</summary>
+    /// <param name="Entries">Null unless the query detects levels.</param>
     private sealed record Reading(
         HintedPipeline Pipeline, PushEntries? Entries, StreamCache<LabelSet?> Streams, LineSelection? Selection,
         Action<FoundEntry> Found);

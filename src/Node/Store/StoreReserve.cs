@@ -2,12 +2,13 @@ using Weir.Node.Store.Parts;
 
 namespace Weir.Node.Store;
 
-/// <summary>A view of the parts that have only the lines of small services. It chooses, and changes no part.</summary>
+/// <summary>A view of the reserve: the parts that keep only the lines of small services. It selects what to evict or
+/// join, but changes no part.</summary>
 /// <param name="parts">All parts of the store, in their order of arrival.</param>
 internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
 {
-    /// <summary>A storm leaves a few lines of each block. Such remains are joined up to this share of a block.
-    /// </summary>
+    /// <summary>Small reserved blocks are joined up to an eighth of a block, because a log storm leaves only a few
+    /// lines of each block.</summary>
     private const int JoinedPerBlock = 8;
 
     private readonly List<StorePart> _reserved = parts.FindAll(part => part.IsReserved);
@@ -19,7 +20,7 @@ internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
     private List<KnownStream> Streams =>
         field ??= [.. catalog.ListStreams().OfBlocks.Where(stream => stream.Reserved is not null)];
 
-    /// <summary>The oldest reserved block with one of these streams. It continues where the last search for them has
+    /// <summary>Finds the oldest reserved block with one of these streams. It continues where the last search for them
     /// ended, so it reads few blocks.</summary>
     public StorePart? FindOldest(HashSet<StreamRow> wanted)
     {
@@ -53,7 +54,8 @@ internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
         return null;
     }
 
-    /// <summary>The streams that have to shrink for the reserve to fit: the largest of the largest services.</summary>
+    /// <summary>Lists the streams that have to shrink for the reserve to fit: the largest streams of the largest
+    /// services.</summary>
     public HashSet<StreamRow> ListLargest()
     {
         // A reserve that has too many streams, and not too many bytes, shrinks the services with the most streams.
@@ -73,7 +75,7 @@ internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
         return largest;
     }
 
-    /// <summary>The size to which the largest have to shrink for all to fit a total.</summary>
+    /// <summary>Returns the cap to which the largest sizes must shrink so that all of them fit the total.</summary>
     private static long FindCap(IEnumerable<long> sizes, long total)
     {
         long[] sorted = [.. sizes.Order()];

@@ -17,13 +17,13 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
     /// <summary>What Loki calls the tenant of a request that names none.</summary>
     public const string DefaultTenant = "fake";
 
-    /// <summary>Largest push as it comes over the wire.</summary>
+    /// <summary>The size limit of a push's body.</summary>
     private const int BodyMax = 100 * 1024 * 1024;
 
-    /// <summary>Bytes of all pushes together; one that is alone may have more.</summary>
+    /// <summary>The memory limit for all concurrent pushes. A push that is the only one may exceed it.</summary>
     private const long PushesMax = 128 * 1024 * 1024;
 
-    /// <summary>The longest tenant, as Loki has it.</summary>
+    /// <summary>The length limit of a tenant's name, as in Loki.</summary>
     private const int TenantLengthMax = 150;
 
     private readonly PushDecoder _decoder = new(labelSets);
@@ -42,7 +42,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         {
             ["version"] = NodeVersion.Text, ["revision"] = "", ["branch"] = "", ["buildDate"] = "", ["goVersion"] = "",
         }));
-        // There is no ruler. Grafana's list of alerts asks all the same, and would show an error.
+        // There is no ruler, but Grafana's alert list requests these routes anyway, and would otherwise show an error.
         routes.MapGet("/prometheus/api/v1/rules", context => LokiAnswer.WriteAsync(context, WriteNone("groups")));
         routes.MapGet("/prometheus/api/v1/alerts", context => LokiAnswer.WriteAsync(context, WriteNone("alerts")));
         var reader = new StoreReader(store, labelSets);
@@ -109,7 +109,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         }
     }
 
-    /// <summary>Whether Loki takes it for one.</summary>
+    /// <summary>Whether Loki would accept the name as a tenant.</summary>
     public static bool IsTenant(string name) =>
         name.Length <= TenantLengthMax && !name.AsSpan().ContainsAnyExcept(TenantCharacters);
 

@@ -6,7 +6,7 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>Searches the store. It decodes only the parts that their summaries cannot answer for.</summary>
+/// <summary>Searches the store. It decodes a part only if the part's summary cannot answer the query.</summary>
 internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineStore
 {
     public long Oldest => store.FindOldest(null, includesReserve: false);
@@ -115,7 +115,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         }
     }
 
-    /// <returns>The groups that can have lines of the answer; null without a summary.</returns>
+    /// <returns>The groups that can have matching lines; null if the part has no summary.</returns>
     private static (StreamRow[] Streams, List<LineGroup> Groups)? FindGroups(
         StorePart part, LineQuery query, PartSelection selection)
     {
@@ -162,8 +162,8 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         selection.ThrowIfDamaged(query);
     }
 
-    /// <summary>The parts that hold the given lines come first. They narrow the windows, which spares most others.
-    /// </summary>
+    /// <summary>Finds the lines around the given ones. The parts that hold those lines are read first, which narrows
+    /// the windows, so that most other parts can be skipped.</summary>
     private void FindNeighbours(LineQuery query, Neighbours neighbours, NearestLines lines, CancellationToken cancel)
     {
         var scan = new PushScan(query, labelSets, cancel) { KeptFrom = store.GetKeptFrom() };

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Store;
 
-/// <summary>A series of an answer: its labels and, for each step, its value.</summary>
-/// <param name="Values">One a step; NaN where there is none.</param>
+/// <summary>A series in the result of a metric query: its labels, and its value at each step.</summary>
+/// <param name="Values">One value for each step; NaN where there is none.</param>
 internal sealed record StoreSeries(IReadOnlyDictionary<string, string> Labels, double[] Values)
 {
 
@@ -21,17 +21,17 @@ internal sealed record StoreSeries(IReadOnlyDictionary<string, string> Labels, d
 
     public bool HasValues => Values.AsSpan().ContainsAnyExcept(double.NaN);
 
-    /// <summary>The same labels give the same key, whatever their order.</summary>
+    /// <summary>Returns a key that is equal for equal labels, whatever their order.</summary>
     public static string KeyOf(IReadOnlyDictionary<string, string> labels) => string.Join('\u001f',
         labels.OrderBy(label => label.Key, StringComparer.Ordinal).Select(label => $"{label.Key}\u001e{label.Value}"));
 
-    /// <param name="names">Kept or, where <paramref name="isWithout"/>, taken away.</param>
+    /// <param name="names">The labels to keep or, if <paramref name="isWithout"/> is true, to remove.</param>
     public static Dictionary<string, string> Group(
         IReadOnlyDictionary<string, string> labels, IReadOnlyList<string> names, bool isWithout) =>
         labels.Where(label => names.Contains(label.Key) != isWithout)
             .ToDictionary(label => label.Key, label => label.Value, StringComparer.Ordinal);
 
-    /// <summary>Writes it as an element of a matrix or, with one step, of a vector.</summary>
+    /// <summary>Writes the series as an element of a matrix or, with one step, of a vector.</summary>
     public void Write(Utf8JsonWriter json, IReadOnlyList<long> steps, bool isMatrix)
     {
         json.WriteStartObject();

@@ -1,14 +1,15 @@
 namespace Weir.Node.Store;
 
-/// <summary>How much of the disk the store takes, and how much time it holds.</summary>
-/// <param name="DiskBytes">All of its files, with the reserved space.</param>
-/// <param name="Bytes">The compressed lines and their summaries.</param>
+/// <summary>The store's disk usage, and the time span that it covers.</summary>
+/// <param name="DiskBytes">The size of all its files, including reserved disk space.</param>
+/// <param name="Bytes">The size of the compressed lines and their summaries.</param>
 /// <param name="Oldest">Where the stored lines begin; null while there are none.</param>
-/// <param name="BytesPerDay">At the rate of the last day; null if that has less than an hour of lines.</param>
+/// <param name="BytesPerDay">The growth at the rate of the last day; null if the store has less than an hour of
+/// lines.</param>
 internal sealed record StoreUsage(
     long DiskBytes, long DiskFreeBytes, long Bytes, long BytesMax, DateTimeOffset? Oldest, long? BytesPerDay)
 {
-    /// <summary>A local copy removes older lines; null for a store that only its size limits.</summary>
+    /// <summary>The age at which a local copy removes lines; null for a store that is limited only by size.</summary>
     public TimeSpan? RetentionSeconds { get; init; }
 
     /// <summary>Null unless the store is being converted to blocks.</summary>
@@ -24,6 +25,6 @@ internal sealed record StoreUsage(
 }
 
 /// <param name="Phase">"merging" pushes into blocks, and then "shrinking" the file.</param>
-/// <param name="RemainingBytes">Of this phase.</param>
-/// <param name="IsPaused">A note in the node's status has the reason.</param>
+/// <param name="RemainingBytes">The bytes that remain in this phase.</param>
+/// <param name="IsPaused">Whether the conversion is paused. A note in the node's status gives the reason.</param>
 internal sealed record StoreConversion(string Phase, long RemainingBytes, bool IsPaused);

@@ -13,7 +13,7 @@ namespace Weir.Node.Store;
 /// </summary>
 internal sealed class StoredErrors : IDisposable
 {
-    /// <summary>Totals that are added up before they are passed on.</summary>
+    /// <summary>The limit on totals that are accumulated before they are passed on.</summary>
     private const int SumsMax = 20_000;
 
     private readonly LogStore _store;
@@ -140,7 +140,7 @@ internal sealed class StoredErrors : IDisposable
         _sums.Clear();
     }
 
-    /// <returns>Whether the query wants the kind, as far as that shows without its text.</returns>
+    /// <returns>Whether the query selects the kind, as far as that can be decided without its text.</returns>
     private bool TryLoad(SummarizedKind kind, ErrorTotal total, bool readsText = false)
     {
         if (!_scan.Wants(kind.Level) || !_query.Filter.Selects(kind.Stream)) return false;

@@ -4,11 +4,13 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>Lists the streams of a period. Times are ns since the epoch. Any thread.</summary>
+/// <summary>Lists the streams of a period. Times are ns since the epoch. Thread-safe.</summary>
 internal sealed class StoredStreams(LogStore store)
 {
-    /// <summary>Lists at least one stream of each service whose parts reach a time. It reads no block.</summary>
-    /// <returns>Incomplete if there are more services than the store keeps in memory.</returns>
+    /// <summary>Lists at least one stream of each service that has parts from the given time on. It reads no
+    /// block.</summary>
+    /// <returns>The streams, and whether the list is complete. It may be incomplete if there are more services than the
+    /// store keeps in memory.</returns>
     public (List<StreamRow> Streams, bool IsComplete) SampleServices(long from)
     {
         // The head comes first, so that a merge in between hides no stream.
@@ -64,8 +66,8 @@ internal sealed class StoredStreams(LogStore store)
         return streams;
     }
 
-    /// <summary>Most periods end now. The streams of the blocks within such a period are known without reading them.
-    /// </summary>
+    /// <summary>Finds the streams of a period's blocks without reading them. That works for the usual period, which
+    /// ends now.</summary>
     /// <returns>Null if the blocks have to be read.</returns>
     private List<StreamRow>? FindInMemory(string tenant, long from, long to)
     {

@@ -5,12 +5,12 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>Entries as Loki's query API answers with them.</summary>
+/// <summary>Writes entries in the JSON format of Loki's query API.</summary>
 internal static class StreamJson
 {
     /// <summary>Writes entries of one stream as an element of a <c>streams</c> result.</summary>
-    /// <param name="isCategorized">Metadata and what stages have extracted stand with each line, not with the
-    /// stream.</param>
+    /// <param name="isCategorized">Whether metadata and extracted labels are written with each line, instead of with
+    /// the stream.</param>
     public static void Write(Utf8JsonWriter json, IEnumerable<FoundEntry> entries, bool isCategorized = false)
     {
         json.WriteStartObject();

@@ -7,10 +7,10 @@ namespace Weir.Node.Store;
 /// <summary>The streams that a request for labels or series is about.</summary>
 internal static class StreamSelection
 {
-    /// <summary>The tenant's streams that any selector of these parameters matches; without one, all. Without a start
-    /// they are those of all times.</summary>
-    /// <returns>They are read as they are enumerated. Null when the request is malformed: the answer is given.
-    /// </returns>
+    /// <summary>Returns the tenant's streams that match any selector in these parameters, or all streams without a
+    /// selector. Without a start time, the period has no lower bound.</summary>
+    /// <returns>The streams, which are read as they are enumerated. Null if the request is malformed; the error
+    /// response has then been sent.</returns>
     public static async Task<IEnumerable<StreamRow>?> ReadAsync(
         HttpContext context, LogStore store, TimeProvider time, params string[] parameters)
     {

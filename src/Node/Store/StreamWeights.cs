@@ -2,20 +2,21 @@ using Weir.Node.Store.Parts;
 
 namespace Weir.Node.Store;
 
-/// <summary>Tells the streams that fill the store from the small ones, by their share of recent input. Not
-/// thread-safe.</summary>
-/// <param name="countMax">Of streams, and of services. Beyond it, those that ended first are forgotten.</param>
+/// <summary>Distinguishes the heavy streams that fill the store from the small ones, by their share of recent input.
+/// Not thread-safe.</summary>
+/// <param name="countMax">The limit on streams, and separately on services. Beyond it, those that ended first are
+/// forgotten.</param>
 internal sealed class StreamWeights(long bytesMax, int countMax)
 {
-    /// <summary>A service is small below this fraction of the typical one, and so is a stream within a heavy service.
-    /// Among equals none is small, and eviction costs nothing extra.</summary>
+    /// <summary>A service is small below this fraction of the typical service, and so is a stream within a heavy
+    /// service. If all are equal, none is small, and eviction costs nothing extra.</summary>
     private const double SmallShare = 1.0 / 8;
 
     /// <summary>How often streams are classified while the store turns over once.</summary>
     private const int Rounds = 64;
 
-    /// <summary>In turnovers. A storm then outweighs any other service before it reaches the last quarter of their
-    /// history.</summary>
+    /// <summary>The half-life of a weight, in turnovers of the store. A log storm then outweighs any other service
+    /// before eviction reaches the last quarter of that service's history.</summary>
     private const double HalfLife = 0.25;
 
     private readonly Dictionary<ulong, Weight> _streams = [];
@@ -30,7 +31,8 @@ internal sealed class StreamWeights(long bytesMax, int countMax)
 
     public bool Has(StreamRow stream) => _streams.ContainsKey(stream.Key);
 
-    /// <summary>A forgotten stream counts as its service does, and a forgotten service as heavy.</summary>
+    /// <summary>Whether a stream is heavy. A forgotten stream has its service's class, and a forgotten service counts
+    /// as heavy.</summary>
     public bool IsHeavy(StreamRow stream) =>
         (_streams.GetValueOrDefault(stream.Key) ?? _services.GetValueOrDefault(stream.ServiceKey))?.IsHeavy ?? true;
 
@@ -68,7 +70,7 @@ internal sealed class StreamWeights(long bytesMax, int countMax)
         }
     }
 
-    /// <summary>Half of all bytes are in weights of at least this size.</summary>
+    /// <summary>Returns the byte-weighted median: half of all bytes are in weights of at least this size.</summary>
     private static double FindTypical(IEnumerable<Weight> weights)
     {
         double[] sorted = [.. weights.Select(weight => weight.Bytes).OrderDescending()];
@@ -96,7 +98,8 @@ internal sealed class StreamWeights(long bytesMax, int countMax)
 
         public double Bytes { get; set; }
 
-        /// <summary>Decays more slowly, so that a replaced pod of a heavy service does not count as small.</summary>
+        /// <summary>The peak weight. It decays more slowly, so that a replaced pod of a heavy service does not count as
+        /// small.</summary>
         public double Peak { get; set; }
 
         public bool IsHeavy { get; set; }

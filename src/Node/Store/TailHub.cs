@@ -4,11 +4,11 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Store;
 
-/// <summary>Hands pushes to those who follow them live. A slow follower loses pushes, counted, and delays
+/// <summary>Distributes pushes to live tail clients. A slow client loses pushes, which are counted, and delays
 /// nobody.</summary>
 internal sealed class TailHub
 {
-    /// <summary>Pushes that wait for a follower.</summary>
+    /// <summary>The limit on pushes queued for one follower.</summary>
     public const int PushesMax = 64;
 
     private readonly ConcurrentDictionary<Follower, string> _followers = new();
@@ -43,7 +43,7 @@ internal sealed class TailHub
 
         public ChannelReader<(long Id, DecodedPush Push)> Pushes => _pushes.Reader;
 
-        /// <summary>Entries that this follower has not got since it was asked last.</summary>
+        /// <summary>Returns the number of entries dropped for this follower since the last call.</summary>
         public int TakeDropped() => Interlocked.Exchange(ref _dropped, 0);
 
         public void Offer(long id, DecodedPush push) => _pushes.Writer.TryWrite((id, push));

@@ -82,7 +82,7 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader, QueryGate gate
             {
                 var (entries, dropped) = (new List<FoundEntry>(), follower.TakeDropped());
                 reader.ReadPush(push.Body.Span, query, entries.Add);
-                // The store had this push already, but was asked only for the lines of the period.
+                // The store already had this push, but returned only its lines within the period.
                 if (id <= lastRead)
                     entries.RemoveAll(line => line.Timestamp >= query.From && line.Timestamp < query.To);
                 var streams = entries.GroupBy(entry => StoreSeries.KeyOf(entry.Labels), StringComparer.Ordinal);
@@ -91,14 +91,14 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader, QueryGate gate
         }
         catch (Exception gone) when (gone is OperationCanceledException or WebSocketException)
         {
-            // The client went away.
+            // The client has disconnected.
         }
 
         await closed.CancelAsync();
         await listening;
     }
 
-    /// <summary>Clients send nothing but their goodbye.</summary>
+    /// <summary>Waits for the client's close message. Clients send nothing else.</summary>
     private static async Task ListenAsync(WebSocket socket, CancellationTokenSource closed)
     {
         var buffer = new byte[256];
@@ -112,7 +112,7 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader, QueryGate gate
         }
         catch (Exception gone) when (gone is OperationCanceledException or WebSocketException)
         {
-            // Gone without a goodbye.
+            // The client has disconnected without a close message.
         }
 
         await closed.CancelAsync();

@@ -4,8 +4,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>Loki's <c>index/volume</c> and <c>index/volume_range</c>: bytes of lines by stream or label, the most
-/// first. Grafana's Logs Drilldown begins with them.</summary>
+/// <summary>Loki's <c>index/volume</c> and <c>index/volume_range</c>, which return the bytes of lines by stream or
+/// label, largest first. Grafana's Logs Drilldown starts with these requests.</summary>
 internal sealed class VolumeRoutes(StoreReader reader, TimeProvider time) : IAdminRoutes
 {
     private const int LimitDefault = 100;
@@ -60,8 +60,8 @@ internal sealed class VolumeRoutes(StoreReader reader, TimeProvider time) : IAdm
         }
     }
 
-    /// <summary>Counts an entry for the labels asked for: once, or once for the name of each label.</summary>
-    /// <param name="names">Empty: all labels of the stream.</param>
+    /// <summary>Counts an entry under the requested labels: either once, or once for each label name.</summary>
+    /// <param name="names">The label names to keep; empty for all labels of the stream.</param>
     private static void Regroup(FoundEntry entry, string[] names, bool isByLabel, Action<FoundEntry> found)
     {
         var labels = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -3,10 +3,11 @@ using System.Text;
 
 namespace Weir.Node.Platform.Logging;
 
-/// <summary>Text of others on its way to a terminal.</summary>
+/// <summary>Makes untrusted text safe to print on a terminal.</summary>
 internal static class TerminalText
 {
-    /// <summary>One line without what would steer a terminal: who writes a log must not.</summary>
+    /// <summary>Returns the text as one line with its control characters escaped, so that the author of a log cannot
+    /// control the terminal.</summary>
     public static string Line(string text)
     {
         if (!text.Any(IsControl)) return text;
@@ -24,7 +25,8 @@ internal static class TerminalText
 
     private static bool IsControl(char letter) => (char.IsControl(letter) && letter != '\t') || IsBidi(letter);
 
-    /// <summary>Unicode's bidirectional controls reorder the text that follows them.</summary>
+    /// <summary>Whether a character is one of Unicode's bidirectional controls, which reorder the text that follows
+    /// them.</summary>
     private static bool IsBidi(char letter) =>
         letter is '\u061c' or '\u200e' or '\u200f' or (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 }

@@ -5,7 +5,7 @@ namespace Weir.Node.Platform.Polling;
 /// <summary>How changes of a file are noticed.</summary>
 public enum ChangeDetector : byte
 {
-    /// <summary>At once, where inotify watches; and every <c>poll_frequency</c>.</summary>
+    /// <summary>Immediately where inotify is available, and also every <c>poll_frequency</c>.</summary>
     [Spelling("fsnotify")]
     Watch,
 

@@ -4,13 +4,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Polling;
 
-/// <summary>Reads small files whole.</summary>
+/// <summary>Reads small files into memory.</summary>
 internal static class FileContent
 {
-    /// <summary>A larger file is no secret, list or module: it is refused.</summary>
+    /// <summary>The size limit. A larger file is unlikely to be a secret, a list or a module, and is
+    /// rejected.</summary>
     public const int BytesMax = 16 * 1024 * 1024;
 
-    /// <exception cref="ComponentException">It cannot be read, or is too large.</exception>
+    /// <exception cref="ComponentException">The file cannot be read, or is too large.</exception>
     public static async ValueTask<string> ReadAsync(string path, CancellationToken cancel) =>
         TextDecoding.Decode(await ReadBytesAsync(path, cancel), out _);
 
@@ -19,7 +20,7 @@ internal static class FileContent
         SourceFile.Decode(path, await ReadBytesAsync(path, cancel));
 
     /// <summary>Reads a stream to its end.</summary>
-    /// <exception cref="ComponentException">It is longer than <see cref="BytesMax"/>.</exception>
+    /// <exception cref="ComponentException">The stream is longer than <see cref="BytesMax"/>.</exception>
     public static async ValueTask<byte[]> ReadAsync(string name, Stream stream, CancellationToken cancel)
     {
         using var content = new MemoryStream();

@@ -2,13 +2,12 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Platform.Polling;
 
-/// <summary>Tells of changes in files, also of those that are put in their place: by inotify, where it is to be
-/// had.</summary>
+/// <summary>Reports when files are changed or replaced, through inotify where that is available.</summary>
 internal sealed class PathWatch(FileWatches watches, Action changed) : IDisposable
 {
     private List<IDisposable> _watched = [];
 
-    /// <summary>Watches these files and their folders from now on, and no others.</summary>
+    /// <summary>Replaces the watched paths with these files and folders.</summary>
     public void Follow(IEnumerable<string> files, IEnumerable<string> folders)
     {
         var before = _watched;
@@ -22,7 +21,7 @@ internal sealed class PathWatch(FileWatches watches, Action changed) : IDisposab
             if (watches.TryWatch(folder, null, _ => changed()) is { } watch) now.Add(watch);
         foreach (var file in files)
         {
-            // The watch stays with the file when it is closed here.
+            // The watch continues after this handle is closed.
             using var handle = NativeFile.TryOpen(file, out _);
             if (handle is not null && watches.TryWatch(handle, told) is { } watch) now.Add(watch);
         }
@@ -31,8 +30,8 @@ internal sealed class PathWatch(FileWatches watches, Action changed) : IDisposab
         foreach (var watch in before) watch.Dispose();
     }
 
-    /// <summary>Watches a file, and its folder for any name: a mounted secret is a link to a link that is
-    /// replaced.</summary>
+    /// <summary>Watches a file, and its folder for any new name, because a mounted Secret is updated by replacing an
+    /// intermediate link.</summary>
     public void FollowFile(string path) =>
         Follow([path], [Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/"]);
 

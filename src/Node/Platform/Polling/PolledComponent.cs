@@ -5,14 +5,13 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Polling;
 
-/// <summary>
-/// A component that looks at something outside (a file, a URL, a name) again and again, and exports what it finds.
-/// When looking fails, what was found last stays exported, and the health says why.
-/// </summary>
+/// <summary>A component that polls an external resource, such as a file, a URL or a name, and exports the result. If a
+/// poll fails, the last result stays exported, and the component's health gives the reason.</summary>
 public abstract class PolledComponent<TOptions> : Component<TOptions>
     where TOptions : class
 {
-    // Whoever writes a file in pieces, or many of them, must not make a node look all the time.
+    // The minimum time between polls, so that a file that is written in many pieces does not keep the node polling
+    // constantly.
     private static readonly TimeSpan GapMin = TimeSpan.FromMilliseconds(100);
 
     private readonly SemaphoreSlim _gate = new(1, 1);
@@ -46,15 +45,15 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
         return base.DisposeAsync();
     }
 
-    /// <summary>How often to look.</summary>
+    /// <summary>Returns the polling interval.</summary>
     protected abstract TimeSpan PeriodOf(TOptions options);
 
-    /// <summary>Looks, and exports what it finds. Never called twice at once.</summary>
-    /// <exception cref="ComponentException">It cannot be had; nothing changed.</exception>
+    /// <summary>Polls once, and exports the result. Never called concurrently.</summary>
+    /// <exception cref="ComponentException">The resource cannot be read. Nothing has changed.</exception>
     protected abstract ValueTask LookAsync(TOptions options, CancellationToken cancel);
 
-    /// <summary>Looks at once, for others cannot be evaluated without it: arguments that lead to nothing are
-    /// refused.</summary>
+    /// <summary>Polls at once, because dependent components cannot be evaluated without the result. The new arguments
+    /// are rejected if that poll fails.</summary>
     protected override async ValueTask ApplyAsync(TOptions options, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
@@ -69,14 +68,14 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
         }
     }
 
-    /// <summary>Takes over arguments without looking: that is done as soon as the component runs.</summary>
+    /// <summary>Adopts new arguments without polling. The poll follows as soon as the component runs.</summary>
     protected void Follow(TOptions options)
     {
         Volatile.Write(ref _options, options);
         Wake();
     }
 
-    /// <summary>Looks now, not only at the end of the period.</summary>
+    /// <summary>Requests a poll now, instead of at the end of the interval.</summary>
     protected void Wake() => _wake.Pulse();
 
     private protected void Report(ComponentException failure) =>

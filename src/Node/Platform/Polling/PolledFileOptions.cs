@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Node.Platform.Polling;
 
-/// <summary>A file that is kept current.</summary>
+/// <summary>The options of a file that is read again when it changes.</summary>
 public sealed record PolledFileOptions
 {
     /// <summary>Path of the file.</summary>

@@ -7,25 +7,29 @@ namespace Weir.Node.Platform.Sockets;
 
 /// <summary>A connection that carries log lines. A read that finds no data waits for the node's next tick, while the
 /// kernel collects the lines. <see cref="ReadPace"/> decides whether it pauses, and for how long.</summary>
-/// <remarks>TLS and HTTP run on top of it, so their buffers are always emptied before a pause. A pause ends early when
-/// the peer closes the connection, or when <see cref="TcpFullBytes"/> have arrived over TCP.</remarks>
+/// <remarks>TLS and HTTP run on top of this stream, so their buffers are always emptied before a pause. A pause ends
+/// early when the peer closes the connection, or when <see cref="TcpFullBytes"/> have arrived over TCP.</remarks>
 /// <seealso href="docs/decisions/0058-quiet-sockets.md"/>
 internal sealed class PacedSocketStream : SequentialStream
 {
-    /// <summary>Half of Linux's initial receive window, and half of the initial window of an HTTP/2 stream.</summary>
+    /// <summary>The number of waiting bytes at which a TCP socket counts as full: half of Linux's initial receive
+    /// window, and half of the initial window of an HTTP/2 stream.</summary>
     public const int TcpFullBytes = 32 * 1024;
 
-    /// <summary>A Unix socket holds 208 KiB, including the kernel's overhead.</summary>
+    /// <summary>The number of waiting bytes at which a Unix socket counts as full. It holds 208 KiB, including the
+    /// kernel's overhead.</summary>
     private const int UnixFullBytes = 128 * 1024;
 
-    /// <summary>An engine writes each line separately, which costs about 768 bytes more in a Unix socket. With chunked
-    /// encoding, such a write has three newlines.</summary>
+    /// <summary>The estimated kernel overhead per newline. An engine writes each line separately, which costs about 768
+    /// extra bytes in a Unix socket, and with chunked encoding such a write has three newlines.</summary>
     private const int UnixBytesPerNewline = 256;
 
-    /// <summary>Shorter writes are the pings and window updates of HTTP/2, for which nobody waits.</summary>
+    /// <summary>A write of at least this size counts as a request, whose response is read at once. Shorter writes are
+    /// HTTP/2 pings and window updates.</summary>
     private const int RequestBytesMin = 64;
 
-    /// <summary>Requests are shorter than what a socket holds, so this is rare.</summary>
+    /// <summary>The delay before a blocked write is retried. That is rare, because requests are smaller than a socket's
+    /// buffer.</summary>
     private static readonly TimeSpan WritePause = TimeSpan.FromMilliseconds(10);
 
     private readonly Socket _socket;
@@ -38,7 +42,8 @@ internal sealed class PacedSocketStream : SequentialStream
     private bool _watchesOnlyEnd;
     private volatile bool _isDraining;
 
-    /// <param name="socket">Owned. No asynchronous call may have waited on it: see <see cref="SocketWatches"/>.</param>
+    /// <param name="socket">The socket, which this stream owns. No asynchronous call may have waited on it: see
+    /// <see cref="SocketWatches"/>.</param>
     public PacedSocketStream(Socket socket, ReadTick tick)
     {
         socket.Blocking = false;
@@ -49,7 +54,7 @@ internal sealed class PacedSocketStream : SequentialStream
         _reader = SocketWatches.Shared.Add(_wake);
     }
 
-    /// <summary>False: all data is read at once, and so acknowledged at once.</summary>
+    /// <summary>If false, all data is read, and so acknowledged, as soon as it arrives.</summary>
     public bool MayPause { get; init; } = true;
 
     /// <summary>Data has arrived that a paused read has not returned yet.</summary>
@@ -57,8 +62,8 @@ internal sealed class PacedSocketStream : SequentialStream
 
     public override bool CanWrite => true;
 
-    /// <summary>Connects over TCP, without an asynchronous call of .NET.</summary>
-    /// <param name="socket">Not connected. The result owns it.</param>
+    /// <summary>Connects over TCP without using .NET's asynchronous socket calls.</summary>
+    /// <param name="socket">An unconnected socket, which the returned stream owns.</param>
     /// <exception cref="SocketException">The connection failed.</exception>
     public static async Task<PacedSocketStream> ConnectAsync(
         Socket socket, IPEndPoint target, ReadTick tick, CancellationToken cancel)
@@ -158,7 +163,7 @@ internal sealed class PacedSocketStream : SequentialStream
         SocketWatches.Shared.Watch(_socket.SafeHandle, LibC.EpollOut, _reader);
     }
 
-    /// <returns>False: there is nothing yet.</returns>
+    /// <returns>False if no data has arrived yet.</returns>
     private bool TryRead(Span<byte> buffer, out int read)
     {
         read = 0;
@@ -179,7 +184,8 @@ internal sealed class PacedSocketStream : SequentialStream
         if (isPaused) _tick.Schedule(_wake, pause);
         // Linux ignores the low-water mark when it polls a Unix socket.
         if (!_isUnix) SetLowWater(isPaused ? TcpFullBytes : 1);
-        // A watch for the end of the connection is still set: after that end, no read has to wait.
+        // An existing watch for only the end of the connection need not be renewed: if it had fired, no read would have
+        // to wait.
         var watchesOnlyEnd = isPaused && _isUnix;
         if (watchesOnlyEnd && _watchesOnlyEnd) return;
         SocketWatches.Shared.Watch(_socket.SafeHandle, watchesOnlyEnd ? 0 : LibC.EpollIn, _reader);

@@ -2,16 +2,16 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Platform.Sockets;
 
-/// <summary>Decides how long one reader pauses when it has read all there is.</summary>
+/// <summary>Decides how long one reader pauses after it has read all available data.</summary>
 /// <remarks>A quiet reader does not pause, and neither does a busy one. Any other takes the longest pause in which,
 /// at its current rate, at most half of <paramref name="fullBytes"/> arrive.</remarks>
-/// <param name="fullBytes">A reader that finds this much at once is busy.</param>
+/// <param name="fullBytes">A reader that finds this many bytes at once counts as busy.</param>
 internal sealed class ReadPace(ReadTick tick, int fullBytes)
 {
     /// <summary>After this long without data a reader is quiet, even if others are not.</summary>
     public static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>After a quiet time, this many reads measure the rate before the first pause.</summary>
+    /// <summary>After a quiet period, this many reads measure the rate before the first pause.</summary>
     private const int ProbeReads = 4;
 
     private long _newBytes;
@@ -25,11 +25,12 @@ internal sealed class ReadPace(ReadTick tick, int fullBytes)
 
     public void NoteRead(long bytes) => _newBytes += bytes;
 
-    /// <summary>A request was sent, so the next data is read at once. Any thread may call this.</summary>
+    /// <summary>Records that a request was sent, so that the next data is read at once. Thread-safe.</summary>
     public void ExpectAnswer() => Volatile.Write(ref _expectsAnswer, true);
 
-    /// <summary>Call this before each wait.</summary>
-    /// <returns>Zero: the next data has to end the wait. Otherwise <see cref="ReadTick"/> ends it.</returns>
+    /// <summary>Chooses the length of the next pause. Call this before each wait.</summary>
+    /// <returns>Zero if the next data must end the wait. Otherwise the pause, which <see cref="ReadTick"/>
+    /// ends.</returns>
     public TimeSpan ChoosePause()
     {
         var now = tick.Now;

@@ -6,14 +6,15 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Platform.Sockets;
 
-/// <summary>Reports one event of a socket for each time that its reader asks.</summary>
-/// <remarks>After a socket's first asynchronous call, .NET wakes two threads for each packet, even if no read is
-/// pending.</remarks>
+/// <summary>One-shot readiness notifications for sockets, through epoll. A reader requests each notification
+/// separately.</summary>
+/// <remarks>It avoids .NET's asynchronous socket calls: after the first of them, .NET wakes two threads for each
+/// packet, even if no read is pending.</remarks>
 internal sealed class SocketWatches
 {
     private const int EventsMax = 256;
 
-    // The kernel packs struct epoll_event on this machine only.
+    // The offset of the data field in struct epoll_event, which the kernel packs only on x86-64.
     private static readonly int NumberAt = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 4 : 8;
     private static readonly int EventBytes = NumberAt + sizeof(long);
     private static readonly Lazy<SocketWatches> Process = new(() => new SocketWatches());
@@ -29,7 +30,7 @@ internal sealed class SocketWatches
         new Thread(ReadEvents) { IsBackground = true, Name = "sockets" }.Start();
     }
 
-    /// <summary>The process's, with one thread.</summary>
+    /// <summary>The instance for the process, which has one thread.</summary>
     public static SocketWatches Shared => Process.Value;
 
     /// <returns>The reader's number, which is valid until <see cref="Remove"/>.</returns>
@@ -44,7 +45,7 @@ internal sealed class SocketWatches
 
     /// <summary>Sets the reader's signal once, at one of these events, an error or the end of the connection. Replaces
     /// the previous request for this socket.</summary>
-    /// <param name="events">Of <c>epoll_ctl</c>.</param>
+    /// <param name="events">The event mask, as for <c>epoll_ctl</c>.</param>
     public unsafe void Watch(SafeSocketHandle socket, uint events, long reader)
     {
         var change = stackalloc byte[EventBytes];
@@ -53,7 +54,7 @@ internal sealed class SocketWatches
         var isHeld = false;
         try
         {
-            socket.DangerousAddRef(ref isHeld); // its number may be another file's once it is closed
+            socket.DangerousAddRef(ref isHeld); // once closed, its descriptor could be reused by another file
             var descriptor = (int)socket.DangerousGetHandle();
             if (LibC.EpollChange(_epoll, LibC.EpollModify, descriptor, change) == 0) return;
             if (LibC.EpollChange(_epoll, LibC.EpollAdd, descriptor, change) != 0) throw Failure("epoll_ctl");

@@ -7,14 +7,14 @@ namespace Weir.Node.Store.Blocks;
 /// </summary>
 internal static class BlockDecoder
 {
-    /// <summary>A stream's length is known only after its entries, so it is a varint that is padded to this size.
-    /// </summary>
+    /// <summary>The size of a stream's length field. The length is known only after its entries are written, so it is a
+    /// varint padded to this size.</summary>
     private const int LengthBytes = 5;
 
-    /// <summary>The tags, lengths and timestamp of an entry.</summary>
+    /// <summary>The maximum size of an entry's tags, lengths and timestamp.</summary>
     private const int EntryOverheadMax = 40;
 
-    /// <param name="isWanted">Gets the index of a stream. Null decodes all.</param>
+    /// <param name="isWanted">Selects streams by their index. Null decodes all streams.</param>
     /// <exception cref="InvalidDataException">A section is malformed.</exception>
     public static void Decode(
         ReadOnlySpan<byte> labels, ReadOnlySpan<byte> lines, Func<int, bool>? isWanted, PooledBytes request)
@@ -115,7 +115,7 @@ internal static class BlockDecoder
 
         public int Texts { get; set; }
 
-        /// <summary>Of the previous line.</summary>
+        /// <summary>The timestamp of the previous line.</summary>
         public long Time { get; set; }
     }
 }

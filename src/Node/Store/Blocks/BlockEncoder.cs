@@ -4,22 +4,23 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Store.Blocks;
 
-/// <summary>Groups the lines of pushes by stream, in columns. It can be reused. Not thread-safe.</summary>
-/// <remarks>Answers order the lines of one instant by their arrival, also across streams. So a block lists its lines
-/// in rounds, each of which visits the streams in order. A new round begins only where such a tie requires it.
-/// </remarks>
+/// <summary>Encodes the lines of pushes as a block, grouped by stream and stored in columns. It can be reused. Not
+/// thread-safe.</summary>
+/// <remarks>Query results order lines with the same timestamp by their arrival, even across streams. To preserve that,
+/// a block lists its lines in rounds, each of which visits the streams in order. A new round begins only where such a
+/// tie requires it.</remarks>
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal sealed class BlockEncoder
 {
     private readonly OrderedDictionary<string, Columns> _streams = new(StringComparer.Ordinal);
 
-    // By timestamp, the run of the line that arrived last.
+    // For each timestamp, the run of the line that arrived last.
     private readonly Dictionary<long, Run> _instants = [];
     private readonly List<Run> _runs = [];
     private readonly List<long> _times = [];
 
     /// <summary>Writes the sections <see cref="Section.Labels"/> and <see cref="Section.Lines"/>.</summary>
-    /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
+    /// <param name="keptFrom">Lines older than this time are omitted, in ns since the epoch.</param>
     /// <returns>Null if there is no line.</returns>
     public (long Oldest, long Newest)? Encode(
         ReadOnlySpan<byte> request, long keptFrom, PooledBytes labels, PooledBytes lines)

@@ -4,7 +4,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Store.Blocks;
 
-/// <summary>Bytes in rented memory that grows. <see cref="SectionReader"/> reads what it writes. One owner.</summary>
+/// <summary>A growable buffer in pooled memory, with a single owner. <see cref="SectionReader"/> reads what it
+/// writes.</summary>
 internal sealed class PooledBytes(int capacity = 256) : IDisposable
 {
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(capacity);
@@ -13,7 +14,8 @@ internal sealed class PooledBytes(int capacity = 256) : IDisposable
 
     public Span<byte> Span => _bytes.AsSpan(0, Length);
 
-    /// <returns>At least so many bytes after the content. <see cref="Advance"/> adds them to it.</returns>
+    /// <returns>A span of at least that many bytes after the content. <see cref="Advance"/> adds the written ones to
+    /// the content.</returns>
     public Span<byte> Reserve(int bytes)
     {
         if (_bytes.Length - Length < bytes)
@@ -41,7 +43,7 @@ internal sealed class PooledBytes(int capacity = 256) : IDisposable
 
     public void WriteSigned(long number) => WriteNumber((long)Varint.ZigZag(number));
 
-    /// <summary>Writes the length first.</summary>
+    /// <summary>Writes the bytes, preceded by their length.</summary>
     public void WriteBytes(ReadOnlySpan<byte> bytes)
     {
         WriteNumber(bytes.Length);

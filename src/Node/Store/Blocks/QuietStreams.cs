@@ -5,12 +5,12 @@ namespace Weir.Node.Store.Blocks;
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal static class QuietStreams
 {
-    /// <summary>The copy has at most this fraction of a block. For 1,000 lines of a larger stream, a search usually
+    /// <summary>The copy takes at most 1/64 of a block. To find 1,000 lines of a larger stream, a search usually
     /// decodes fewer than 50 blocks.</summary>
     private const int CopiesPerBlock = 64;
 
-    /// <param name="labels">The content of the block's labels section, as <paramref name="lines"/> is of its lines.
-    /// </param>
+    /// <param name="labels">The content of the block's labels section. <paramref name="lines"/> is that of its lines
+    /// section.</param>
     public static void Write(ReadOnlySpan<byte> labels, ReadOnlySpan<byte> lines, PooledBytes section)
     {
         var sizes = new List<long>();
@@ -30,11 +30,11 @@ internal static class QuietStreams
         if (indexes.Length > 0) BlockDecoder.Decode(labels, lines, index => isQuiet[index], section);
     }
 
-    /// <summary>Whether streams with this share of a block can be in its copy. It spares most searches a look.
-    /// </summary>
+    /// <summary>Whether streams of this size can be in the block's copy. This lets most searches skip reading the
+    /// section.</summary>
     public static bool MayHave(long bytes, long blockBytes) => bytes <= 2 * blockBytes / CopiesPerBlock;
 
-    /// <param name="wanted">Indexes of streams.</param>
+    /// <param name="wanted">The indexes of the wanted streams.</param>
     /// <param name="request">A <c>PushRequest</c>, which can have other streams too.</param>
     /// <returns>False if the section lacks a wanted stream.</returns>
     public static bool TryRead(ReadOnlySpan<byte> section, List<int> wanted, out ReadOnlySpan<byte> request)

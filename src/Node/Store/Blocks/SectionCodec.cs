@@ -4,8 +4,8 @@ using ZstdSharp;
 
 namespace Weir.Node.Store.Blocks;
 
-/// <summary>The pieces of a block that are read separately. All but the first two are its summary. The numbers are
-/// stored.</summary>
+/// <summary>The sections of a block, which are read separately. All but the first two form its summary. The numeric
+/// values are stored on disk.</summary>
 internal enum Section { Labels, Lines, Words, Counts, Errors, QuietStreams }
 
 /// <summary>Compresses and checks the sections of blocks. Not thread-safe.</summary>
@@ -17,7 +17,7 @@ internal sealed class SectionCodec : IDisposable
     private const int LengthAt = 5;
     private const int HeaderBytes = 9;
 
-    /// <summary>On log lines, level 3 is no smaller, and level 6 saves only 6 %.</summary>
+    /// <summary>The Zstandard level. On log lines, level 3 is no smaller, and level 6 saves only 6 %.</summary>
     private const int Level = 1;
 
     private Compressor? _compressor;

@@ -7,30 +7,30 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Indexing;
 
-/// <summary>The place of a line among those of its source in a block.</summary>
+/// <summary>Whether a line's multi-line entry lies within its block, or may cross the block's edge.</summary>
 internal enum LinePlace : byte
 {
-    /// <summary>Its entry lies wholly in the block.</summary>
+    /// <summary>The line's entry lies entirely in the block.</summary>
     Inner,
 
-    /// <summary>It may continue an entry of an earlier block.</summary>
+    /// <summary>The line may continue an entry from an earlier block.</summary>
     Leading,
 
-    /// <summary>Its entry may continue in a later block.</summary>
+    /// <summary>The line's entry may continue in a later block.</summary>
     Trailing,
 }
 
 /// <summary>Finds the lines of a block whose entries depend on other blocks. Not thread-safe.</summary>
 internal sealed class EntryEdges(LabelSets labelSets)
 {
-    /// <summary>In a log without headers, no line surely begins an entry. After so many entries, the lines of an
-    /// earlier block no longer matter.</summary>
+    /// <summary>In a log without headers, no line is certain to begin an entry. After this many entries, the lines of
+    /// an earlier block no longer matter.</summary>
     private const int EntriesMin = 8;
 
     private readonly StreamCache<KnownStream> _streams =
         new(labelSets, labels => new KnownStream(labels, EntrySource.GetKey(labels)));
 
-    /// <returns>For each line, in wire order.</returns>
+    /// <returns>The place of each line, in wire order.</returns>
     public LinePlace[] Find(ReadOnlySpan<byte> request)
     {
         var sources = new Dictionary<ulong, Source>();
@@ -52,7 +52,7 @@ internal sealed class EntryEdges(LabelSets labelSets)
         var places = new LinePlace[count];
         foreach (var source in sources.Values)
         {
-            // In the order in which ErrorScan reads them.
+            // Sorts the lines into the order in which ErrorScan reads them.
             var lines = CollectionsMarshal.AsSpan(source.Lines);
             if (source.IsInterleaved) lines.Sort((a, b) => (a.Time, a.Index).CompareTo((b.Time, b.Index)));
             var first = FindFirstStart(request, lines);
@@ -84,7 +84,7 @@ internal sealed class EntryEdges(LabelSets labelSets)
 
     private static bool IsIndented(ReadOnlySpan<byte> line) => line.IsEmpty || line[0] <= (byte)' ';
 
-    /// <param name="lines">The first one begins an entry.</param>
+    /// <param name="lines">Lines of which the first begins an entry.</param>
     private static int FindLastStart(ReadOnlySpan<byte> request, ReadOnlySpan<Line> lines)
     {
         var start = Math.Max(0, lines.Length - 1);

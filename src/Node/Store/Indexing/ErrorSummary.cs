@@ -26,7 +26,7 @@ internal sealed class ErrorSummary
     public static LineQuery CreateQuery(LineLevel least) => new(
         LogFilter.All with { Levels = LogFilter.AllLevels & (LogFilter.AllLevels << (int)least) }, 0, long.MaxValue);
 
-    /// <param name="oldest">Of the block.</param>
+    /// <param name="oldest">The oldest timestamp in the block.</param>
     public void Write(ReadOnlySpan<byte> request, long oldest, Func<LabelSet, int> getIndex, PooledBytes section)
     {
         var places = _edges.Find(request);
@@ -98,7 +98,7 @@ internal ref struct ErrorSummaryReader
 
     public ReadOnlySpan<byte> Trailing { get; }
 
-    /// <summary>Goes to the next kind. Call <see cref="ReadKind"/> next.</summary>
+    /// <summary>Advances to the next kind, and reads its stream's index. Call <see cref="ReadKind"/> next.</summary>
     public bool TryReadStream(out int index)
     {
         index = _kinds.IsAtEnd ? -1 : (int)_kinds.ReadNumber();

@@ -12,10 +12,10 @@ using Weir.Routing.Expressions.Fingerprints;
 namespace Weir.Node.Store.Indexing;
 
 /// <summary>Writes and reads the kinds of errors in summaries. Most kinds recur in every block, so it keeps one object
-/// for each. Any thread.</summary>
+/// for each. Thread-safe.</summary>
 internal sealed class KindTable
 {
-    /// <summary>About 10 MB. Further kinds get a new object each time.</summary>
+    /// <summary>The limit on cached kinds, about 10 MB. Further kinds get a new object each time.</summary>
     private const int KindsMax = 20_000;
 
     private readonly Lock _gate = new();
@@ -29,7 +29,8 @@ internal sealed class KindTable
         }
     }
 
-    /// <summary>Equal for the entries that one <see cref="SummarizedKind"/> stands for. It is never stored.</summary>
+    /// <summary>Returns a key that is equal for all entries that one <see cref="SummarizedKind"/> represents. The key
+    /// is never stored.</summary>
     public static ulong GetKey(ErrorEntry error, long writtenAt)
     {
         var identity = error.Identity;
@@ -62,7 +63,7 @@ internal sealed class KindTable
         return kind.Span.ToArray();
     }
 
-    /// <summary>For an entry that is in no summary.</summary>
+    /// <summary>Returns the kind of an entry that is not in any summary.</summary>
     public SummarizedKind GetOrAdd(ErrorEntry error, long writtenAt)
     {
         var reader = new SectionReader(Encode(error, writtenAt));

@@ -11,10 +11,10 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Store.Indexing;
 
 /// <summary>The lines of one stream, pod, level and minute in a block.</summary>
-/// <param name="Stream">Its index in the block.</param>
+/// <param name="Stream">The stream's index in the block.</param>
 /// <param name="Oldest">No line is older, and none is newer than <paramref name="Newest"/>.</param>
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
-/// <param name="Pod">From the metadata; empty if that has none.</param>
+/// <param name="Pod">The pod from the structured metadata; empty if there is none.</param>
 internal readonly record struct LineGroup(
     int Stream, LineLevel Level, long Oldest, long Newest, int Lines, int Bytes, int TraceLines, bool HasMetadata,
     byte[] Pod);
@@ -28,7 +28,7 @@ internal sealed class LineSummary(LabelSets labelSets)
     private readonly PushEntries _entries = new(labelSets);
     private readonly StreamCache<LabelSet> _streams = new(labelSets, labels => labels);
 
-    /// <param name="oldest">Of the block, as is <paramref name="newest"/>.</param>
+    /// <param name="oldest">The oldest timestamp in the block. <paramref name="newest"/> is the newest.</param>
     public static void ReadGroups(ReadOnlySpan<byte> counts, long oldest, long newest, List<LineGroup> groups)
     {
         var slot = 0L;
@@ -97,8 +97,8 @@ internal sealed class LineSummary(LabelSets labelSets)
         }
     }
 
-    /// <summary>The first instant of a minute has its own slot, because a histogram counts it with the time after it,
-    /// and LogQL with the time before it.</summary>
+    /// <summary>Returns the time slot of a line. The first instant of a minute has its own slot, because a histogram
+    /// counts it with the time after it, and LogQL with the time before it.</summary>
     private static long GetSlot(long time) => time < 0 ? -1 : time / Minute * 2 + (time % Minute == 0 ? 0 : 1);
 
     private static void AddWords(WordFilter words, ReadOnlySpan<byte> line)

@@ -11,16 +11,17 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store.Indexing;
 
-/// <summary>Texts that each line of an answer holds. A block without one of them is not read line by line.</summary>
+/// <summary>The texts that every matching line must contain. A block that lacks one of them is not read line by
+/// line.</summary>
 internal sealed class RequiredTexts
 {
-    /// <summary>It makes the two cases of an ASCII letter one.</summary>
+    /// <summary>The bit in which the two cases of an ASCII letter differ.</summary>
     private const byte CaseBit = 0x20;
 
     private readonly List<ulong> _words = [];
     private readonly List<byte[]> _texts = [];
 
-    /// <summary>Whether a summary can rule a block out.</summary>
+    /// <summary>Whether there are whole words, with which a block's word filter can rule the block out.</summary>
     public bool HasWords => _words.Count > 0;
 
     /// <summary>The texts may be in the <see cref="PlainText"/> of a line without being in its stored bytes.</summary>
@@ -33,14 +34,14 @@ internal sealed class RequiredTexts
         return required;
     }
 
-    /// <param name="streams">Those that the filter selects.</param>
+    /// <param name="streams">The streams that the filter selects.</param>
     public static RequiredTexts Of(LogFilter filter, IEnumerable<LabelSet> streams)
     {
         var required = Of(filter.Query);
         required.ReadsPlainText = filter.Query is null;
         foreach (var pattern in filter.Texts.Select(term => term.Required).OfType<TextPattern>())
         {
-            // Letters beyond ASCII have other cases than a bit tells.
+            // Only ASCII parts are used, because the cases of other letters differ by more than one bit.
             foreach (var part in pattern.Parts.Where(part => Ascii.IsValid(part)))
                 required.Add(Encoding.ASCII.GetBytes(part), pattern.IsWhole);
         }
@@ -92,7 +93,8 @@ internal sealed class RequiredTexts
         _texts.Add(text.ToArray());
     }
 
-    /// <summary>In any case. Compares its first, middle and last byte at many places at once.</summary>
+    /// <summary>Searches for the text, ignoring case. It compares the first, middle and last byte at many positions at
+    /// once, with SIMD.</summary>
     private static bool IsIn(ReadOnlySpan<byte> request, ReadOnlySpan<byte> text)
     {
         var (middle, last, width) = (text.Length / 2, text.Length - 1, Vector128<byte>.Count);

@@ -3,18 +3,18 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Store.Indexing;
 
-/// <summary>A Bloom filter of the words of a block: it tells for sure that a word is not there.</summary>
-/// <remarks>A word is a run of ASCII letters, digits and underscores, in any case. Its five bits lie in one cell.
-/// Hashes are stored: another one needs another version of the summaries.</remarks>
+/// <summary>A Bloom filter of the words in a block, which can prove that a word is absent.</summary>
+/// <remarks>A word is a case-insensitive run of ASCII letters, digits and underscores. Its five bits lie in one 64-bit
+/// cell. The filters are stored, so changing the hash needs a new version of the summaries.</remarks>
 internal sealed class WordFilter(ulong[] cells)
 {
-    /// <summary>A filter is halved while at most this share of its bits is set then. It is then wrong for less than
-    /// one word in a hundred.</summary>
+    /// <summary>A filter is halved as long as at most this share of the result's bits is set. Its false positive rate
+    /// then stays below 1 %.</summary>
     private const double FillMax = 0.3;
 
     private const ulong Start = 0x9e3779b97f4a7c15;
 
-    /// <summary>Of each byte its lower case; 0 where it parts words.</summary>
+    /// <summary>Maps each byte to its lower case, or to 0 if it separates words.</summary>
     private static readonly byte[] Letters =
     [
         .. Enumerable.Range(0, 256).Select(code =>
@@ -23,7 +23,8 @@ internal sealed class WordFilter(ulong[] cells)
 
     public ReadOnlySpan<byte> Bytes => MemoryMarshal.AsBytes(cells.AsSpan());
 
-    /// <summary>Its cells are a number up to 15 times a power of two, so it can be halved often.</summary>
+    /// <summary>Creates an empty filter. Its number of cells is a power of two times a factor of at most 15, so it can
+    /// be halved many times.</summary>
     public static WordFilter Create(int bytesMax)
     {
         var count = Math.Max(bytesMax / sizeof(ulong), 1);
@@ -31,8 +32,9 @@ internal sealed class WordFilter(ulong[] cells)
         return new WordFilter(new ulong[count >> halvings << halvings]);
     }
 
-    /// <summary>The words that each line with this text has.</summary>
-    /// <param name="isWhole">No word goes on beyond the ends of the text.</param>
+    /// <summary>Returns the hashes of the words that every line containing this text must have.</summary>
+    /// <param name="isWhole">Whether the text begins and ends at word boundaries. Otherwise, words at its ends may be
+    /// partial, and are omitted.</param>
     public static List<ulong> FindWords(ReadOnlySpan<byte> text, bool isWhole)
     {
         var (words, hash, start) = (new List<ulong>(), Start, 0);
@@ -68,14 +70,14 @@ internal sealed class WordFilter(ulong[] cells)
         if (hash != Start) cells[Locate(hash, cells.Length, out var last)] |= last;
     }
 
-    /// <param name="word">Of <see cref="FindWords"/>.</param>
+    /// <param name="word">A hash from <see cref="FindWords"/>.</param>
     public static bool MayHave(ReadOnlySpan<byte> filter, ulong word)
     {
         var stored = MemoryMarshal.Cast<byte, ulong>(filter);
         return (stored[Locate(word, stored.Length, out var bits)] & bits) == bits;
     }
 
-    /// <summary>The same words in as few cells as will do.</summary>
+    /// <summary>Returns a filter with the same words in as few cells as <see cref="FillMax"/> allows.</summary>
     public WordFilter Shrink()
     {
         if (cells.Length % 2 == 1) return this;
@@ -91,7 +93,7 @@ internal sealed class WordFilter(ulong[] cells)
     {
         hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
         hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
-        // A shift takes six bits of its count.
+        // A 64-bit shift uses only the low six bits of its count.
         bits = 1UL << (int)(hash >> 58) | 1UL << (int)(hash >> 52) | 1UL << (int)(hash >> 46) | 1UL << (int)(hash >> 40)
             | 1UL << (int)(hash >> 34);
         return (int)((ulong)(uint)hash * (uint)count >> 32);

@@ -7,10 +7,10 @@ using Weir.Routing.Expressions.Fingerprints;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Makes blocks with their summaries. It keeps a few MB of buffers between them. Not thread-safe.</summary>
+/// <summary>Builds blocks with their summaries. It keeps a few MB of buffers between blocks. Not thread-safe.</summary>
 internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
 {
-    /// <summary>Summaries of another version are rebuilt in the background.</summary>
+    /// <summary>The version of the summaries. Those of another version are rebuilt in the background.</summary>
     public const int SummaryVersion =
         RulesVersion * 10_000 + ErrorFingerprint.Version * 100 + ErrorFingerprint.Revision;
 
@@ -18,15 +18,16 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
     /// </summary>
     private const int RulesVersion = 2;
 
-    // Shares of the compressed lines. Where nearly every line is an error of its own kind, a summary of the errors
-    // saves nothing, and queries read the lines instead.
+    // The sizes of a summary's sections, as shares of the compressed lines. If nearly every line is an error of its own
+    // kind, a summary of the errors saves nothing, and queries read the lines instead.
     private const double ShareMin = 0.03;
     private const double WordsShareMax = 0.25;
     private const double ErrorsShareMax = 1.5;
     private const int ErrorBytesAllowed = 16 << 10;
 
-    /// <summary>Lines that hardly compress, such as Base64, get a smaller summary, to stay near this share of their
-    /// size. Otherwise the conversion of a full store would have to evict some.</summary>
+    /// <summary>The target size of a block, as a share of its uncompressed lines. Lines that hardly compress, such as
+    /// Base64, get a smaller summary to stay near it. Otherwise, converting a full store would have to evict
+    /// lines.</summary>
     private const double StoredShareMax = 0.8;
 
     private readonly SectionCodec _codec = new();
@@ -35,10 +36,10 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
     private readonly ErrorSummary _errors = new(labelSets);
     private readonly StreamCache<LabelSet> _streams = new(labelSets, pushed => ServiceName.AddTo(pushed, labelSets));
 
-    /// <param name="pushes">A <c>PushRequest</c>. It is disposed early: each buffer for the whole block is returned
-    /// before a third one is rented.</param>
+    /// <param name="pushes">A <c>PushRequest</c>. It is disposed early, so that at most two block-sized buffers are
+    /// rented at a time.</param>
     /// <param name="sources">The parts that the lines come from, in their order.</param>
-    /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
+    /// <param name="keptFrom">Lines older than this time are omitted, in ns since the epoch.</param>
     /// <returns>Null if there is no line.</returns>
     public StoreBlock? Build(PooledBytes pushes, IReadOnlyList<StorePart> sources, long keptFrom)
     {
@@ -51,7 +52,7 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
         using var quiet = new PooledBytes();
         QuietStreams.Write(labels.Span, lines.Span, quiet);
 
-        // Lost lines can be the first or the last, and a query of their time has to meet the block.
+        // The lost lines may have been the first or the last, and a query for their time must still find this block.
         foreach (var damaged in sources.Where(source => source.HasLostLines))
         {
             oldest = Math.Min(oldest, Math.Max(damaged.Oldest, keptFrom));

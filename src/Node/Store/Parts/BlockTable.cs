@@ -3,11 +3,11 @@ using Weir.Node.Store.Blocks;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>The rows of blocks. Not thread-safe; the caller opens transactions.</summary>
+/// <summary>Reads and writes the database rows of blocks. Not thread-safe; the caller opens transactions.</summary>
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal sealed class BlockTable(SqliteDatabase database)
 {
-    /// <summary>The id of a section is this times the id of its block, plus its number.</summary>
+    /// <summary>A section's id is its block's id times this constant, plus the section's number.</summary>
     public const int SectionsMax = 8;
 
     public const string Schema =
@@ -23,15 +23,15 @@ internal sealed class BlockTable(SqliteDatabase database)
 
     private readonly SqliteStatement _read = database.Prepare("SELECT body FROM sections WHERE id = ?");
 
-    /// <summary>An SQL condition for the table <c>sections</c>.</summary>
+    /// <summary>Returns an SQL condition that selects the block's rows in the table <c>sections</c>.</summary>
     public static string SelectSections(StoreBlock block) =>
         $"id >= {block.Id * SectionsMax} AND id < {(block.Id + 1) * SectionsMax}";
 
-    /// <returns>Without their streams.</returns>
+    /// <returns>All blocks in their order of arrival, without their streams.</returns>
     public IEnumerable<StoreBlock> List() =>
         ListFrom(0).OrderBy(block => block.FirstPush).ThenBy(block => block.LastPush);
 
-    /// <returns>In the order of their ids.</returns>
+    /// <returns>The blocks from that id on, in the order of their ids.</returns>
     public IEnumerable<StoreBlock> ListFrom(long id)
     {
         using var row = database.Query($"SELECT * FROM blocks WHERE id >= {id} ORDER BY id");
@@ -47,7 +47,8 @@ internal sealed class BlockTable(SqliteDatabase database)
         }
     }
 
-    /// <summary>Writes the length and the bytes of a section. One that is missing or damaged is empty.</summary>
+    /// <summary>Writes the length and the bytes of a section to the buffer. A missing or damaged section is written as
+    /// empty.</summary>
     public void CopySection(StoreBlock block, Section section, PooledBytes stored)
     {
         try
@@ -86,7 +87,7 @@ internal sealed class BlockTable(SqliteDatabase database)
         database.Execute($"DELETE FROM sections WHERE {SelectSections(block)}");
     }
 
-    /// <summary>Leaves its sections in the file.</summary>
+    /// <summary>Deletes the block's row, but leaves its sections in the file.</summary>
     public void Unlist(StoreBlock block) => database.Execute($"DELETE FROM blocks WHERE id = {block.Id}");
 
     public void MarkReserved(StoreBlock block) =>

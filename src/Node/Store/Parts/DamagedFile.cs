@@ -4,10 +4,11 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>The place for one damaged <c>store.db</c>, with its log.</summary>
+/// <summary>A damaged <c>store.db</c> that has been set aside, with its write-ahead log. Only one is kept.</summary>
 internal sealed class DamagedFile(string storePath)
 {
-    /// <summary>Covers the first pages of the tables, and the random salts in the header of the log.</summary>
+    /// <summary>How much of each file the fingerprint reads. That covers the first pages of the tables, and the random
+    /// salts in the log's header.</summary>
     private const int FingerprintBytes = 64 << 10;
 
     public string Path { get; } = storePath + "-damaged";
@@ -52,8 +53,8 @@ internal sealed class DamagedFile(string storePath)
     public long FindLastPush() =>
         Math.Max(StoreCheck.FindLastPush(Path, readsLog: true), StoreCheck.FindLastPush(Path, readsLog: false));
 
-    /// <summary>Moves the closed store here, in the place of an earlier one.</summary>
-    /// <param name="now">ns since the epoch.</param>
+    /// <summary>Moves the closed store's file here, replacing an earlier damaged file.</summary>
+    /// <param name="now">The current time, in ns since the epoch.</param>
     public void SetAside(long now)
     {
         Delete();
@@ -62,7 +63,8 @@ internal sealed class DamagedFile(string storePath)
         File.SetLastWriteTimeUtc(Path, UnixNanoseconds.ToTime(now).UtcDateTime);
     }
 
-    /// <summary>Lets the log follow its file, also after a crash, or after a user has renamed the file.</summary>
+    /// <summary>Moves the write-ahead log to its damaged file. This also completes a move after a crash, or after a
+    /// user has renamed the file.</summary>
     public void CompleteMove()
     {
         if (File.Exists(storePath) || !File.Exists(Path)) return;
@@ -77,5 +79,6 @@ internal sealed class DamagedFile(string storePath)
     }
 }
 
-/// <param name="SetAsideAt">ns since the epoch. It is the modification time, so a copy can have a later one.</param>
+/// <param name="SetAsideAt">When the file was set aside, in ns since the epoch. It is the modification time, so a copy
+/// can have a later one.</param>
 internal sealed record DamagedFileState(long Bytes, long SetAsideAt);

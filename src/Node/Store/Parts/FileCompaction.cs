@@ -11,12 +11,12 @@ internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
     private readonly string _path = catalog.Path + "-new";
     private readonly HashSet<StorePart> _copied = [];
     private SqliteDatabase? _copy;
-    private bool _mayHaveFile = true; // of an earlier run
+    private bool _mayHaveFile = true; // an earlier run may have left one
 
-    /// <summary>Any thread can read it.</summary>
+    /// <summary>The bytes copied so far. Safe to read from any thread.</summary>
     public long CopiedBytes { get; private set; }
 
-    /// <returns>The disk space that the rest of the copy lacks; 0 if there is enough.</returns>
+    /// <returns>How much more disk space the rest of the copy needs; 0 if there is enough.</returns>
     public long MeasureMissingBytes() => StoreLimits.MeasureMissingBytes(
         catalog.Measure().UsedBytes, new DriveInfo(catalog.Path).AvailableFreeSpace + CopiedBytes);
 
@@ -82,7 +82,7 @@ internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
 
     private SqliteDatabase Begin()
     {
-        // The swap at the end needs a checkpoint, so a copy would be in vain while another program prevents one.
+        // The final swap needs a checkpoint, so copying would be wasted while another program prevents one.
         catalog.UseFile(file => file.Checkpoint());
         Discard();
         _mayHaveFile = true;

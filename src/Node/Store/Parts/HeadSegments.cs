@@ -1,8 +1,8 @@
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Divides the pushes of each tenant into segments. Only a push seals a segment, so an idle store does no
-/// work. Not thread-safe.</summary>
-/// <param name="opened">Gets each new segment.</param>
+/// <summary>Divides the pushes of each tenant into segments. Segments are sealed by pushes, not by a timer, so an idle
+/// store does no work. Not thread-safe.</summary>
+/// <param name="opened">Called with each new segment.</param>
 internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opened)
 {
     private readonly Dictionary<string, HeadSegment> _open = new(StringComparer.Ordinal);
@@ -45,8 +45,8 @@ internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opene
         SealedCount++;
     }
 
-    /// <summary>A quiet tenant gets a block for each hour, so that its lines are evicted with others of their age.
-    /// </summary>
+    /// <summary>Whether a push can join the open segment. A segment spans at most an hour, so that a quiet tenant's
+    /// lines are evicted with others of their age.</summary>
     private bool Fits(HeadSegment segment, StoredPush push) =>
         segment.IsReserved == push.IsReserved && segment.Unpacked + push.Unpacked <= limits.BlockBytes
         && push.Newest - segment.BeganAt <= StoreLimits.Hour;

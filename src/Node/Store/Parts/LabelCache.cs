@@ -7,15 +7,15 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Parses the labels of streams and blocks, and keeps the results within a budget. Any thread.</summary>
-/// <remarks>A full cache admits nothing, and starts again only after many misses. If each miss replaced an entry, a
+/// <summary>Parses the labels of streams and blocks, and caches the results within a budget. Thread-safe.</summary>
+/// <remarks>A full cache admits nothing, and is cleared only after many misses. If each miss replaced an entry, a
 /// search of many streams would never hit, and would leave its garbage in the oldest generation of the heap.</remarks>
 internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
 {
-    /// <summary>Blocks with more streams are read again each time. A few of them would use up the budget.</summary>
+    /// <summary>Blocks with more streams are not cached, because a few of them would use up the budget.</summary>
     private const int BlockStreamsMax = 400;
 
-    /// <summary>The cache starts again after it has rejected so many times its budget.</summary>
+    /// <summary>The cache is cleared once it has rejected this many times its budget.</summary>
     private const int RejectedBudgetsMax = 32;
 
     // Estimates of the memory that an entry takes.
@@ -35,7 +35,7 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
     /// blocks that fill it again.</summary>
     public Action? Overflowed { get; set; }
 
-    /// <param name="text">Malformed labels count as none.</param>
+    /// <param name="text">The text of the labels. Malformed labels are treated as an empty set.</param>
     public StreamRow GetStream(string tenant, ReadOnlySpan<byte> text)
     {
         lock (_gate) return GetOrAddStream(tenant, text, labelSets);
@@ -83,7 +83,7 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
         }
     }
 
-    /// <summary>Call it after the part was marked as removed.</summary>
+    /// <summary>Removes a part from the cache. Call this after the part was marked as removed.</summary>
     public void Remove(StorePart part)
     {
         lock (_gate)

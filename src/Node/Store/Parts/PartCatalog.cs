@@ -4,12 +4,12 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Store.Parts;
 
-/// <param name="Excess">Above 0 if the store is over its budget.</param>
+/// <param name="Excess">The bytes by which the store exceeds its budget; 0 or less if it fits.</param>
 /// <param name="CanShrink">See <see cref="StoreFile.CanShrink"/>.</param>
 internal readonly record struct StoreSpace(long UsedBytes, long FreeBytes, long Excess, bool CanShrink);
 
-/// <summary>The parts of the store, in memory and in its file. Any thread, but only one at a time may replace parts.
-/// </summary>
+/// <summary>The parts of the store, in memory and in its file. Thread-safe, but only one thread at a time may replace
+/// parts.</summary>
 /// <remarks>Pushes need its lock, so a method reads or writes at most one part, and never decodes. Memory changes only
 /// after a transaction has been committed.</remarks>
 internal sealed class PartCatalog : IDisposable
@@ -33,7 +33,7 @@ internal sealed class PartCatalog : IDisposable
         _head = new HeadSegments(limits, Insert);
     }
 
-    /// <summary>There is something to merge, evict or rebuild. Handlers must not block.</summary>
+    /// <summary>Raised when there is something to merge, evict or rebuild. Handlers must not block.</summary>
     public event Action? NeedsWork;
 
     /// <summary>Called after each push, by one thread at a time.</summary>
@@ -52,8 +52,8 @@ internal sealed class PartCatalog : IDisposable
     /// <inheritdoc cref="StoreFile.IsUnwritable"/>
     public bool IsUnwritable => _file?.IsUnwritable == true;
 
-    /// <summary>Of all parts. Like the next three, it is read without the lock, so that a slow disk does not hold up
-    /// the node's reports.</summary>
+    /// <summary>The size of all parts. It and the next three properties are read without the lock, so that a slow disk
+    /// does not delay the node's reports.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>No line from this time on was evicted or has expired, ns since the epoch; 0 if none ever was.</summary>
@@ -64,7 +64,7 @@ internal sealed class PartCatalog : IDisposable
     /// <summary>When this process last found new damage, ns since the epoch.</summary>
     public long DamageFoundAt { get; private set; }
 
-    /// <summary>The last push that was in the head at the start.</summary>
+    /// <summary>The id of the last push that was in the head when the file was loaded.</summary>
     public long LastLoadedPush { get; private set; }
 
     public void RequestWork() => NeedsWork?.Invoke();
@@ -80,7 +80,7 @@ internal sealed class PartCatalog : IDisposable
         }
     }
 
-    /// <returns>In their order of arrival.</returns>
+    /// <returns>The parts, in their order of arrival.</returns>
     public List<StorePart> List()
     {
         lock (_gate) return [.. _parts];
@@ -91,7 +91,8 @@ internal sealed class PartCatalog : IDisposable
         lock (_gate) return _streams.List([.. _file?.Pushes.Streams ?? []]);
     }
 
-    /// <returns>Those of the part that now has the lines. Damaged labels are empty, and their part is marked.</returns>
+    /// <returns>The labels of the part that now holds the lines. If they are damaged, they are empty, and the part is
+    /// marked as damaged.</returns>
     public PartLabels ReadLabels(StorePart listed)
     {
         if (Labels.Find(listed) is { } cached) return cached;
@@ -188,7 +189,7 @@ internal sealed class PartCatalog : IDisposable
         }
     }
 
-    /// <summary>Call it before the lines of a part are read in order to replace it.</summary>
+    /// <summary>Closes a segment to new pushes. Call this before reading a part's lines to replace it.</summary>
     public void Seal(StorePart part)
     {
         lock (_gate)
@@ -213,7 +214,7 @@ internal sealed class PartCatalog : IDisposable
     }
 
     /// <summary>Replaces a part in one transaction.</summary>
-    /// <param name="successor">Has the lines that remain; null if none do.</param>
+    /// <param name="successor">The block with the remaining lines; null if none remain.</param>
     /// <param name="evictedUntil">See <see cref="EvictedUntil"/>.</param>
     public void Replace(StorePart part, StoreBlock? successor, long evictedUntil = 0)
     {
@@ -270,13 +271,13 @@ internal sealed class PartCatalog : IDisposable
         }
     }
 
-    /// <summary>For work on the file that changes no part.</summary>
+    /// <summary>Runs an action on the file under the lock. The action must not change any part.</summary>
     public void UseFile(Action<StoreFile> use)
     {
         lock (_gate) use(GetFile());
     }
 
-    /// <summary>Replaces the file by a copy, while nothing can change.</summary>
+    /// <summary>Replaces the file with a copy, while the lock prevents changes.</summary>
     /// <param name="complete">Brings the copy up to date.</param>
     /// <param name="rename">Called while the file is closed.</param>
     public void SwapFile(Action complete, Action rename)

@@ -5,7 +5,7 @@ namespace Weir.Node.Store.Parts;
 /// <param name="Starts">The time of each stream's oldest line, or for a segment that of the whole part.</param>
 internal sealed record PartLabels(StorePart Part, StreamRow[] Streams, int[] Bytes, long[] Starts)
 {
-    /// <summary>For a part that is gone, or whose labels are damaged.</summary>
+    /// <summary>Creates empty labels, for a part that is gone or whose labels are damaged.</summary>
     public static PartLabels CreateEmpty(StorePart part) => new(part, [], [], []);
 
     public static PartLabels Create(HeadSegment segment, StreamRow[] streams) => new(

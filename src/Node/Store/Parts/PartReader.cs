@@ -7,7 +7,7 @@ using Weir.Protocol.Snappy;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Decodes parts and their summaries outside the store's lock, and remembers the damage that it meets. Each
+/// <summary>Decodes parts and their summaries outside the store's lock, and records the damage that it encounters. Each
 /// result is valid until the next call of the same method. Not thread-safe.</summary>
 internal sealed class PartReader(PartCatalog catalog) : IDisposable
 {
@@ -19,15 +19,16 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
     private long _damagedFrom = long.MaxValue;
     private long _damagedTo = long.MinValue;
 
-    /// <summary>The last push in the part that was read last.</summary>
+    /// <summary>The id of the last push in the most recently read part.</summary>
     public long LastPush { get; private set; }
 
-    /// <returns>Null if no part with lost lines was met.</returns>
+    /// <returns>A description of the lost period; null if no part with lost lines was encountered.</returns>
     public string? DescribeDamage() => _damagedFrom > _damagedTo ? null
         : $"the store is damaged, and has lost lines between {SearchProgress.Format(_damagedFrom)} and "
             + SearchProgress.Format(_damagedTo);
 
-    /// <summary>Call it for a part that could have had lines of the answer.</summary>
+    /// <summary>Records a part's lost lines, if any. Call this for each part that could have had matching
+    /// lines.</summary>
     public void NoteDamage(StorePart part)
     {
         if (!part.HasLostLines) return;
@@ -46,16 +47,16 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
         return labels;
     }
 
-    /// <returns>True also for a part with lost lines, so that the caller reads it and the answer reports the loss.
-    /// </returns>
+    /// <returns>Whether the part has a wanted stream. Also true for a part with lost lines, so that the caller reads
+    /// it, and the response reports the loss.</returns>
     public bool MayHave(StorePart listed, Func<StreamRow, bool> isWanted)
     {
         var labels = ReadLabels(listed);
         return labels.Part.HasLostLines || labels.Streams.Any(isWanted);
     }
 
-    /// <returns>The streams that the block's summary refers to; null if they are damaged, or it has been replaced.
-    /// </returns>
+    /// <returns>The streams that the block's summary refers to; null if the labels are damaged, or the block has been
+    /// replaced.</returns>
     public StreamRow[]? FindStreams(StoreBlock block)
     {
         var labels = ReadLabels(block);

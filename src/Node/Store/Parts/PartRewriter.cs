@@ -9,9 +9,9 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
 {
     private readonly BlockBuilder _builder = new(catalog.LabelSets);
 
-    /// <summary>Merges a segment, or gives a block a new summary. A part without a readable line stays, so that
-    /// answers report the loss.</summary>
-    /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
+    /// <summary>Merges a segment into a block, or gives a block a new summary. A part without a readable line is kept,
+    /// so that queries report the loss.</summary>
+    /// <param name="keptFrom">Lines older than this time are omitted, in ns since the epoch.</param>
     public void Rebuild(StorePart part, long keptFrom = long.MinValue)
     {
         var block = Build(part, _ => true, keptFrom);
@@ -45,7 +45,7 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
         }
     }
 
-    /// <summary>Changes nothing if one of the blocks turns out to be damaged.</summary>
+    /// <summary>Replaces several blocks with one. Changes nothing if one of them turns out to be damaged.</summary>
     public void Join(StoreBlock[] blocks)
     {
         using var lines = ReadLines(blocks, _ => true);
@@ -55,7 +55,8 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
 
     public void Dispose() => _builder.Dispose();
 
-    /// <summary>The reader's buffers go back to the pool, where the builder finds them.</summary>
+    /// <summary>Reads the lines with a temporary reader, so that its buffers return to the pool for the builder to
+    /// reuse.</summary>
     private PooledBytes ReadLines(IEnumerable<StorePart> parts, Func<StreamRow, bool> isKept)
     {
         using var reader = new PartReader(catalog);

@@ -9,10 +9,10 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Store.Parts;
 
 /// <summary>A row of the head, with the times of its oldest and newest entry.</summary>
-/// <param name="Id">Negative in the reserve of releases up to 0.9.0.</param>
+/// <param name="Id">The row's id. It is negative for reserved pushes written by releases up to 0.9.0.</param>
 internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, long Newest, int Bytes, int Unpacked)
 {
-    /// <summary>The id of the push that its lines came with.</summary>
+    /// <summary>The id of the push with which the row's lines originally arrived.</summary>
     public long Arrival => GetArrival(Id);
 
     public bool IsReserved => Id < 0;
@@ -20,8 +20,8 @@ internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, 
     public static long GetArrival(long id) => id > 0 ? id : (id + (1L << 62)) >> 20;
 }
 
-/// <summary>The head: recent pushes as they came, in the tables that every release reads. Not thread-safe; the caller
-/// opens transactions.</summary>
+/// <summary>The head of the store: recent pushes as they arrived, in the tables that every release reads. Not
+/// thread-safe; the caller opens transactions.</summary>
 internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
 {
     public const string Schema =
@@ -61,8 +61,9 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         while (row.Step()) yield return new(row.Long(0), row.Text(1), row.Long(2), row.Long(3), row.Int(4), row.Int(5));
     }
 
-    /// <summary>Releases up to 0.9.0 did not record their evictions. A reserve or a full head shows them.</summary>
-    /// <param name="headShare">Of the size limit; 0 if the store has blocks.</param>
+    /// <summary>Infers until when lines were evicted, which releases up to 0.9.0 did not record. A reserve or a full
+    /// head indicates an eviction.</summary>
+    /// <param name="headShare">The head's share of the size limit; 0 if the store has blocks.</param>
     /// <returns>0 if there is no sign of an eviction.</returns>
     public long InferEvictedUntil(double headShare)
     {
@@ -94,10 +95,11 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         }
     }
 
-    /// <param name="streams">Gets the streams of the push.</param>
+    /// <param name="streams">Receives the streams of the push.</param>
     public StoredPush Insert(string tenant, DecodedPush push, List<StreamRow> streams)
     {
-        // Earlier releases cannot copy a wider table. SQL still reads this text as the number that it begins with.
+        // The checksum is appended to the entries column, because earlier releases cannot copy a table with more
+        // columns. SQL still reads the text as its leading number.
         var entries = $"{push.Entries} {ComputeChecksum(tenant, push.Body.Span)}";
         _insertPush.Bind(1, tenant).Bind(2, push.Oldest).Bind(3, push.Newest).Bind(4, push.Body.Length)
             .Bind(5, push.Unpacked).Bind(6, entries).Bind(7, push.Body.Span).Run();
@@ -112,7 +114,7 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         return new StoredPush(id, tenant, push.Oldest, push.Newest, push.Body.Length, push.Unpacked);
     }
 
-    /// <summary>Also removes the streams that no other push has.</summary>
+    /// <summary>Deletes pushes, and the streams that no other push has.</summary>
     public void Remove(List<long> pushes)
     {
         var streams = ListStreamIds(pushes);
@@ -127,7 +129,7 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         }
     }
 
-    /// <summary>Call it at the start, and after a transaction was rolled back.</summary>
+    /// <summary>Loads the table of streams. Call this at the start, and after a transaction was rolled back.</summary>
     public void LoadStreams()
     {
         _ids.Clear();
@@ -143,7 +145,8 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
     private static string ComputeChecksum(string tenant, ReadOnlySpan<byte> body) =>
         $"{Crc32C.Append(Crc32C.Of(MemoryMarshal.AsBytes(tenant.AsSpan())), body):x8}";
 
-    /// <summary>Snappy has no checksum, so a damaged page could otherwise change the text of a line.</summary>
+    /// <summary>Returns the body if its checksum matches, or else an empty span. Snappy has no checksum, so a damaged
+    /// page could otherwise change the text of a line.</summary>
     private static ReadOnlySpan<byte> Verify(string tenant, ReadOnlySpan<byte> body, string entries)
     {
         var separator = entries.IndexOf(' ', StringComparison.Ordinal);

@@ -4,7 +4,8 @@ namespace Weir.Node.Store.Parts;
 
 /// <summary>Turns the readable parts of a damaged file into blocks, oldest first and each push once. Not thread-safe.
 /// </summary>
-/// <remarks>A log of another moment spoils an intact file, so the file is also read without its log.</remarks>
+/// <remarks>A write-ahead log from another point in time can corrupt an intact file, so the file is also read without
+/// its log.</remarks>
 internal sealed class Salvage(PartCatalog catalog, StoreLoss loss) : IDisposable
 {
     private readonly List<SalvageView> _views = [];
@@ -16,7 +17,7 @@ internal sealed class Salvage(PartCatalog catalog, StoreLoss loss) : IDisposable
     private readonly Dictionary<string, long> _recovered = new(StringComparer.Ordinal);
     private bool _mayOverlap;
 
-    /// <summary>Includes the lines that were found to be missing so far.</summary>
+    /// <summary>The loss, including the lines that the recovery has found to be missing so far.</summary>
     public StoreLoss Loss { get; private set; } = loss;
 
     public long EvictedUntil { get; private set; }
@@ -42,7 +43,7 @@ internal sealed class Salvage(PartCatalog catalog, StoreLoss loss) : IDisposable
         var earlier = isComplete ? _views[0].EarlierLoss : null;
         if (earlier is null || earlier.IsRecovering) AddUnknownLoss();
         else if (earlier.To > 0) Loss = Loss.Add(earlier.From, earlier.To);
-        // A block comes before the pushes that it was merged from.
+        // A block is ordered before the pushes that it was merged from.
         var ordered = parts.OrderBy(entry => entry.Part.FirstPush).ThenBy(entry => entry.Part is HeadSegment)
             .ThenByDescending(entry => entry.Part.LastPush);
         foreach (var entry in ordered) _parts.Enqueue(entry);
@@ -94,7 +95,7 @@ internal sealed class Salvage(PartCatalog catalog, StoreLoss loss) : IDisposable
     {
         var rows = segment.Rows.FindAll(id => StoredPush.GetArrival(id) > recovered);
         using var request = new PooledBytes();
-        // The times of a damaged push are in the same row as its lines, so they prove nothing.
+        // The times of a damaged push are in the same row as its lines, so they cannot be trusted.
         if (!view.ReadPushes(segment.Tenant, rows, request)) AddUnknownLoss();
         var remaining = new HeadSegment
         {

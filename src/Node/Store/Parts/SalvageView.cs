@@ -5,17 +5,18 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Reads what is left of a damaged file, either with its log or without. Not thread-safe.</summary>
+/// <summary>Reads the undamaged parts of a damaged file, either with or without its write-ahead log. Not
+/// thread-safe.</summary>
 internal sealed class SalvageView(string path, bool readsLog, LabelSets labelSets) : IDisposable
 {
     private readonly SqliteDatabase _database = SqliteDatabase.OpenToInspect(path, readsLog);
     private BlockTable? _blocks;
     private PushTable? _pushes;
 
-    /// <summary>After <see cref="ListParts"/>: the list has every part that the file had.</summary>
+    /// <summary>Whether <see cref="ListParts"/> has found every part that the file had.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>What the file had lost already, as the successor of another damaged file.</summary>
+    /// <summary>The loss that the file had already recorded, as the successor of another damaged file.</summary>
     public StoreLoss? EarlierLoss { get; private set; }
 
     public long EvictedUntil { get; private set; }
@@ -39,8 +40,8 @@ internal sealed class SalvageView(string path, bool readsLog, LabelSets labelSet
         return parts;
     }
 
-    /// <summary>Gives a block its sections. A damaged summary is found and rebuilt later, as in any other block.
-    /// </summary>
+    /// <summary>Loads a block's sections. A damaged summary is detected and rebuilt later, as in any other
+    /// block.</summary>
     /// <returns>False if its lines are damaged.</returns>
     public bool TryLoad(StoreBlock block, SectionCodec codec)
     {
@@ -81,7 +82,7 @@ internal sealed class SalvageView(string path, bool readsLog, LabelSets labelSet
 
     public void Dispose() => _database.Dispose();
 
-    /// <returns>False if it met damage.</returns>
+    /// <returns>False if the read encountered damage.</returns>
     private bool Try(Action read)
     {
         try
@@ -119,7 +120,8 @@ internal sealed class SalvageView(string path, bool readsLog, LabelSets labelSet
         }
     }
 
-    /// <summary>Jumps ever further to get past the damage, and then searches for its end.</summary>
+    /// <summary>Finds the first readable id after a damaged one: it skips ahead in doubling steps, and then
+    /// bisects.</summary>
     private static long? FindReadable(long damaged, Func<long, bool> isReadable)
     {
         var readable = damaged + 1;

@@ -2,8 +2,9 @@ using Weir.Node.Spool;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Finds out whether the tables of <c>store.db</c> belong together. SQLite applies any valid log to any file,
-/// so a copy of a running store can have pages of different moments without raising an error.</summary>
+/// <summary>Checks that the tables of <c>store.db</c> are consistent with each other. SQLite applies any valid
+/// write-ahead log to any file, so a copy of a running store can mix pages from different times without raising an
+/// error.</summary>
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal static class StoreCheck
 {
@@ -20,7 +21,8 @@ internal static class StoreCheck
     // OR IGNORE spares SQLite a statement journal, which it would write to a temporary file.
     private const string UpdateBalance = "UPDATE OR IGNORE marks SET value = value";
 
-    /// <summary>A new push leaves it unchanged, so it costs pushes nothing.</summary>
+    /// <summary>The SQL expression for the balance, a checksum over the rows of blocks and the number of pushes. A new
+    /// push leaves it unchanged, so it adds no cost to pushes.</summary>
     private static string Balance =>
         $"""
         (SELECT ifnull(sum({HashBlock("blocks")}), 0) FROM blocks)
@@ -34,12 +36,12 @@ internal static class StoreCheck
     {
         var file = new FileInfo(path);
         if (!file.Exists) return 0;
-        // SQLite would take it for a new database, and delete the log.
+        // SQLite would treat an empty file as a new database, and delete the log.
         if (file.Length == 0 && File.Exists(path + "-wal")) throw DatabaseException.CreateDamage("the file is empty");
         return FindLastPush(path, readsLog: false);
     }
 
-    /// <returns>0 if it cannot be read.</returns>
+    /// <returns>The id of the file's last push; 0 if it cannot be read.</returns>
     public static long FindLastPush(string path, bool readsLog)
     {
         try
@@ -63,7 +65,8 @@ internal static class StoreCheck
             throw DatabaseException.CreateDamage("the log is older than the file");
     }
 
-    /// <summary>It writes nothing, and reads neither blocks nor the bodies of pushes.</summary>
+    /// <summary>Verifies that the tables are consistent. It writes nothing, and reads neither the contents of blocks
+    /// nor the bodies of pushes.</summary>
     /// <exception cref="DatabaseException">The file is damaged, or the disk failed.</exception>
     public static void VerifyTables(SqliteDatabase database)
     {
@@ -81,7 +84,7 @@ internal static class StoreCheck
     public static bool IsBalanced(SqliteDatabase database) =>
         database.Number($"SELECT value = {Balance} FROM marks WHERE name = 'balance'") == 1;
 
-    /// <summary>Begins the balance with the rows that the file has. Triggers keep it, so it stays right after a
+    /// <summary>Initializes the balance from the file's current rows. Triggers maintain it, so it stays correct after a
     /// rollback. The caller opens a transaction.</summary>
     public static void Install(SqliteDatabase database)
     {

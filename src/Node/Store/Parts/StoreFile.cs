@@ -69,16 +69,16 @@ internal sealed class StoreFile : IDisposable
     /// <summary>False for a file of a release up to 0.9.0. SQLite can change that only by copying the file.</summary>
     public bool CanShrink { get; }
 
-    /// <summary>Damage prevents a change that the store cannot do without.</summary>
+    /// <summary>Whether damage prevents an essential change, so that the file has to be replaced.</summary>
     public bool IsUnwritable { get; set; }
 
-    /// <summary>Of the pages that are in use.</summary>
+    /// <summary>The size of the pages in use.</summary>
     public long UsedBytes { get; private set; }
 
     public long FreeBytes { get; private set; }
 
     /// <summary>Runs one transaction.</summary>
-    /// <param name="write">It may be called twice.</param>
+    /// <param name="write">The changes to make. It may be called twice.</param>
     /// <exception cref="DatabaseException">Nothing has changed.</exception>
     public void Change(Action write) => Change(null, write);
 
@@ -88,7 +88,7 @@ internal sealed class StoreFile : IDisposable
     {
         try
         {
-            // Deleting comes first, so that the new block needs no new pages.
+            // Deleting comes first, so that the new block can reuse the freed pages.
             Change(Delete, Write);
         }
         catch (DatabaseException failure)
@@ -120,7 +120,8 @@ internal sealed class StoreFile : IDisposable
     /// <returns>0 if the file has never had a push, and replaces no other file.</returns>
     public long ReadLastPush() => StoreCheck.ReadLastPush(_database);
 
-    /// <summary>Makes an empty file the successor of a damaged one, whose ids stay free.</summary>
+    /// <summary>Marks an empty file as the successor of a damaged one, and leaves the damaged file's ids
+    /// unused.</summary>
     public void BeginRecovery(StoreLoss loss) => Change(() =>
     {
         StoreCheck.SkipIds(_database, loss.RecoversBefore);
@@ -135,8 +136,8 @@ internal sealed class StoreFile : IDisposable
         _database.Execute("PRAGMA wal_checkpoint(PASSIVE)"); // only a checkpoint shortens the file
     }
 
-    /// <summary>Moves the whole log into the database. Pushes wait meanwhile, so it does not wait for a reader.
-    /// </summary>
+    /// <summary>Moves the whole write-ahead log into the database. It does not wait for readers, because pushes are
+    /// blocked meanwhile.</summary>
     /// <exception cref="DatabaseException">The disk failed, or another program reads the file.</exception>
     public void Checkpoint()
     {
@@ -149,7 +150,7 @@ internal sealed class StoreFile : IDisposable
         else _database.Dispose();
     }
 
-    /// <param name="free">Releases pages. Damage that it meets leaves the rest of the file usable.</param>
+    /// <param name="free">Deletes rows. Damage encountered here leaves the rest of the file usable.</param>
     private void Change(Action? free, Action? write)
     {
         try
@@ -173,7 +174,7 @@ internal sealed class StoreFile : IDisposable
         try
         {
             _database.Execute("BEGIN IMMEDIATE");
-            // The balance vouches for what Weir has written. Until then, another program may fill the file.
+            // The balance is installed at Weir's first write, because until then another program may fill the file.
             if (CanShrink && !_hasWritten) StoreCheck.Install(_database);
             isFreeing = true;
             free?.Invoke();
@@ -199,7 +200,8 @@ internal sealed class StoreFile : IDisposable
     {
         try
         {
-            if (_database.IsInTransaction) _database.Execute("ROLLBACK"); // a full disk has done that itself
+            // after a full disk, SQLite has already rolled back
+            if (_database.IsInTransaction) _database.Execute("ROLLBACK");
             Pushes.LoadStreams();
             Measure();
         }

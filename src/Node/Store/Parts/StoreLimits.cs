@@ -9,10 +9,12 @@ internal sealed record StoreLimits(long BytesMax)
 
     public const long ReservedAgeMax = 30 * 24 * Hour;
 
-    /// <summary><see cref="StoredPush.GetArrival"/> has room for no higher id, so such an id is damage.</summary>
+    /// <summary>The highest valid id. <see cref="StoredPush.GetArrival"/> has no room for more, so a higher id
+    /// indicates damage.</summary>
     public const long IdMax = 1L << 42;
 
-    /// <summary>A segment is read and deleted under the lock that pushes need.</summary>
+    /// <summary>The limit on rows in a segment, because a segment is read and deleted under the lock that pushes
+    /// need.</summary>
     public const int SegmentRowsMax = 2048;
 
     /// <summary>A merge needs about five times the size of its lines in memory, so larger pushes stay in the head.
@@ -24,8 +26,8 @@ internal sealed record StoreLimits(long BytesMax)
 
     private const long SmallDiskBytes = 256L << 20;
 
-    /// <summary>Uncompressed. Larger blocks compress no better, and a small store must not evict much at once.
-    /// </summary>
+    /// <summary>The uncompressed size of a block. Larger blocks compress no better, and a small store must not evict
+    /// much at once.</summary>
     public long BlockBytes { get; init; } = Math.Min(BytesMax / 32, 2 << 20);
 
     /// <summary>The memory budget for streams and blocks, in streams of about 1 KiB. It limits the
@@ -35,23 +37,23 @@ internal sealed record StoreLimits(long BytesMax)
 
     public long LabelCacheBytes => StreamsMax * 1024L;
 
-    /// <summary>For the pages in use. The rest of the limit is for the log, free pages and reserved disk space.
-    /// </summary>
+    /// <summary>The budget for the pages in use. The rest of the limit is for the write-ahead log, free pages and
+    /// reserved disk space.</summary>
     public long UsedBytesMax => BytesMax - Math.Min(BytesMax / 8, 16 << 20);
 
     /// <summary>The free pages that the file keeps, and how far it may exceed its budget before pushes wait.</summary>
     public long SlackBytes => Math.Clamp(BytesMax / 32, 16 << 10, 2 << 20);
 
-    /// <summary>Of damaged parts that SQLite cannot delete. Beyond that, eviction would empty the store without freeing
-    /// any space, so the file is replaced.</summary>
+    /// <summary>The limit on space held by damaged parts that SQLite cannot delete. Beyond it, eviction would empty the
+    /// store without freeing any space, so the file is replaced.</summary>
     public long LeakedBytesMax => Math.Min(BytesMax / 8, 16 << 20);
 
     public long ReservedBytesMax => BytesMax / 4;
 
-    /// <summary>Of the open segments of all tenants.</summary>
+    /// <summary>The size limit for the open segments of all tenants together.</summary>
     public long OpenBytesMax => Math.Min(BytesMax / 16, 16 << 20);
 
-    /// <returns>The disk space that is missing for a copy of so many bytes; 0 if there is enough.</returns>
+    /// <returns>How much more disk space a copy of that size needs; 0 if there is enough.</returns>
     public static long MeasureMissingBytes(long needed, long free) =>
         Math.Max(0, needed + (free > SmallDiskBytes ? DiskFreeMin : Math.Min(needed, DiskFreeMin)) - free);
 }

@@ -4,9 +4,9 @@ namespace Weir.Node.Store.Parts;
 
 /// <summary>The period in which the whole store may lack lines, because its file was replaced or is not open. Damage
 /// within one part is <see cref="StorePart.HasLostLines"/>. Times are ns since the epoch.</summary>
-/// <param name="From">Of the lines that could not be recovered; 0 if their start is unknown.</param>
-/// <param name="To">Inclusive; 0 if no line is missing.</param>
-/// <param name="ReplacedAt">When the file was begun in the place of a damaged one.</param>
+/// <param name="From">The start of the lines that could not be recovered; 0 if it is unknown.</param>
+/// <param name="To">The inclusive end of the missing lines; 0 if no line is missing.</param>
+/// <param name="ReplacedAt">When the current file replaced a damaged one.</param>
 /// <param name="RecoversBefore">Pushes with lower ids are still being recovered; 0 if none are.</param>
 internal sealed record StoreLoss(long From, long To, long ReplacedAt, long RecoversBefore)
 {
@@ -21,7 +21,8 @@ internal sealed record StoreLoss(long From, long To, long ReplacedAt, long Recov
 
     public bool IsRecovering => RecoversBefore > 0;
 
-    /// <summary>Such as "before 2026-01-31 08:00:00 UTC"; null if no line is missing.</summary>
+    /// <summary>The lost period as text, such as "before 2026-01-31 08:00:00 UTC"; null if no line is
+    /// missing.</summary>
     public string? Period => To == 0 ? null
         : From == 0 ? $"before {SearchProgress.Format(To)}"
         : $"between {SearchProgress.Format(From)} and {SearchProgress.Format(To)}";
@@ -32,7 +33,7 @@ internal sealed record StoreLoss(long From, long To, long ReplacedAt, long Recov
         To = Math.Max(1, Math.Max(To, newest)),
     };
 
-    /// <param name="to">Exclusive.</param>
+    /// <param name="to">The exclusive end of the queried period.</param>
     /// <returns>Null if the period is not affected.</returns>
     public string? Describe(long from, long to)
     {

@@ -5,21 +5,23 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Services of different tenants are different, whatever their names.</summary>
+/// <summary>Identifies a service in the store. Services of different tenants are distinct even if they have the same
+/// name.</summary>
 internal readonly record struct StoredService(string Tenant, string Name);
 
 /// <summary>A stream that the store has seen.</summary>
-/// <param name="Labels">With its <see cref="ServiceName"/>.</param>
+/// <param name="Labels">The stream's labels, including its <see cref="ServiceName"/>.</param>
 internal sealed record StreamRow(string Tenant, LabelSet Labels)
 {
     public string Service { get; } = ServiceName.OfErrors(Labels);
 
     public StoredService ServiceKey => new(Tenant, Service);
 
-    /// <summary>Stands for the stream in tables that must not keep its labels in memory. It is never stored.</summary>
+    /// <summary>A hash that identifies the stream in tables that must not keep its labels in memory. It is never
+    /// stored.</summary>
     public ulong Key { get; } = TableHash.Of(MemoryMarshal.AsBytes(Tenant.AsSpan()), Labels.Hash);
 
-    /// <summary>Equal for the streams of a tenant whose lines can form one entry.</summary>
+    /// <summary>A key that is equal for those streams of a tenant whose lines can form one entry.</summary>
     public ulong SourceKey { get; } = EntrySource.GetKey(Labels);
 
     public bool Equals(StreamRow? other) => other is not null && Labels.Equals(other.Labels) && Tenant == other.Tenant;
@@ -33,7 +35,7 @@ internal abstract class StorePart
 {
     public required string Tenant { get; init; }
 
-    /// <summary>The id of a push, which grows with the order of arrival.</summary>
+    /// <summary>The id of the part's first push. Ids grow with the order of arrival.</summary>
     public required long FirstPush { get; init; }
 
     public long LastPush { get; set; }
@@ -43,13 +45,14 @@ internal abstract class StorePart
 
     public long Newest { get; set; } = long.MinValue;
 
-    /// <summary>As stored, with its summary.</summary>
+    /// <summary>The stored size, including the summary.</summary>
     public long Bytes { get; set; }
 
     /// <summary>The size of its lines as a <c>PushRequest</c>.</summary>
     public long Unpacked { get; set; }
 
-    /// <summary>It has only the lines of small services, because the others were evicted.</summary>
+    /// <summary>Whether the part is in the reserve: it has only the lines of small services, because the others were
+    /// evicted.</summary>
     public bool IsReserved { get; set; }
 
     /// <summary>Some or all of its lines were found to be damaged.</summary>
@@ -57,8 +60,8 @@ internal abstract class StorePart
 
     public bool IsRemoved { get; set; }
 
-    /// <summary>Has the remaining lines of a removed part, and no others. A query that has listed the part reads this
-    /// instead, so it sees each line once without holding a lock.</summary>
+    /// <summary>The block with exactly the remaining lines of this removed part. A query that has listed the part reads
+    /// the successor instead, so it sees each line once without holding a lock.</summary>
     public StoreBlock? Successor { get; set; }
 
     public bool Overlaps(long from, long to) => Newest >= from && Oldest < to;
@@ -66,13 +69,14 @@ internal abstract class StorePart
 
 internal enum SegmentState
 {
-    /// <summary>It gets the tenant's next push.</summary>
+    /// <summary>The segment receives the tenant's next push.</summary>
     Open,
 
-    /// <summary>It waits to be merged into a block.</summary>
+    /// <summary>The segment waits to be merged into a block.</summary>
     Sealed,
 
-    /// <summary>It stays in the head until it is evicted, because it is too large, or its rows are damaged.</summary>
+    /// <summary>The segment stays in the head until it is evicted, because it is too large, or its rows are
+    /// damaged.</summary>
     Unmergeable,
 }
 
@@ -86,7 +90,7 @@ internal sealed class HeadSegment : StorePart
     /// <summary>The newest time in its first push.</summary>
     public required long BeganAt { get; init; }
 
-    /// <summary>Null until they are needed.</summary>
+    /// <summary>The segment's streams; null until they are needed.</summary>
     public HashSet<StreamRow>? Streams { get; set; }
 }
 
@@ -95,7 +99,8 @@ internal sealed class StoreBlock : StorePart
 {
     public long Id { get; set; }
 
-    /// <summary>Grows with each block that the <see cref="StreamDirectory"/> counts.</summary>
+    /// <summary>A number that the <see cref="StreamDirectory"/> assigns, which grows with each block that it
+    /// counts.</summary>
     public long Sequence { get; set; }
 
     /// <summary>False if the summary is damaged, or has another version.</summary>
@@ -104,7 +109,7 @@ internal sealed class StoreBlock : StorePart
     /// <summary>None of its lines can be read.</summary>
     public bool IsUnreadable { get; set; }
 
-    /// <summary>Its sections while it is not in the file: before it is stored, and after it was joined with another
-    /// block, for the queries that have listed it.</summary>
+    /// <summary>The block's sections while it is not in the file: before it is stored, and, for queries that have
+    /// listed it, after it was joined with another block.</summary>
     public byte[][]? Sections { get; set; }
 }

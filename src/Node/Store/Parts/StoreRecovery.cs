@@ -4,9 +4,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Opens the store's file. If damage makes it impossible to open or write, begins a new one and copies the
-/// readable lines back. Any thread can read its properties and notes; the rest is not thread-safe.</summary>
-/// <param name="getNow">In ns since the epoch.</param>
+/// <summary>Opens the store's file. If damage makes it impossible to open or write, it creates a new file, and copies
+/// the readable lines into it. Any thread can read its properties and notes; the rest is not thread-safe.</summary>
+/// <param name="getNow">Returns the current time, in ns since the epoch.</param>
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
 
     public StoreLoss Loss => _loss;
 
-    /// <summary>This process has begun the store, and not as the successor of a damaged file.</summary>
+    /// <summary>Whether this process created the store, other than as the successor of a damaged file.</summary>
     public bool IsNew { get; private set; }
 
     public bool HasDamagedFile => _damagedState is not null;
@@ -68,7 +68,7 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
 
     /// <summary>Deletes the damaged file once all its lines have expired, and forgets a loss once the store no longer
     /// reaches back to it.</summary>
-    /// <param name="keptFrom">ns since the epoch.</param>
+    /// <param name="keptFrom">The retention cutoff, in ns since the epoch.</param>
     /// <returns>False if there was nothing to do.</returns>
     public bool TryExpire(long keptFrom)
     {
@@ -92,7 +92,7 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         return true;
     }
 
-    /// <param name="now">ns since the epoch.</param>
+    /// <param name="now">The current time, in ns since the epoch.</param>
     public Fault? FindNote(long now)
     {
         var file = _damagedState;
@@ -105,14 +105,15 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         return isPending || now - GetReplacedAt(file) < StoreLimits.Hour ? note : note with { Level = FaultLevel.Note };
     }
 
-    /// <summary>Closes the damaged file. Further steps can follow.</summary>
+    /// <summary>Closes the damaged file. The object can still be used afterwards.</summary>
     public void Dispose()
     {
         _salvage?.Dispose();
         _salvage = null;
     }
 
-    /// <summary>The file's own time is earlier if a user has renamed it, and later if it was copied.</summary>
+    /// <summary>Returns when the damaged file was replaced. The file's own time is unreliable: it is earlier if a user
+    /// has renamed the file, and later if it was copied.</summary>
     private long GetReplacedAt(DamagedFileState file) =>
         _loss.IsClosed ? Math.Max(file.SetAsideAt, _loss.ReplacedAt) : _loss.ReplacedAt;
 
@@ -153,8 +154,8 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         }
     }
 
-    /// <summary>A store that does not know the damaged file is a restored backup. It never got that file's lines.
-    /// </summary>
+    /// <summary>Records a loss if the store does not know the damaged file beside it. Such a store is a restored
+    /// backup, which never received that file's lines.</summary>
     private StoreLoss AccountForDamagedFile(StoreLoss loss, long lastPush)
     {
         var damaged = _damaged.Measure();
@@ -177,8 +178,8 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         return loss;
     }
 
-    /// <summary>Whether the ids show that the store was begun after the damaged file's last push. The damaged file of
-    /// a backup has continued the backup's ids.</summary>
+    /// <summary>Whether the ids show that the store was created after the damaged file's last push. If the store is a
+    /// backup, the damaged file has continued its ids instead.</summary>
     private bool IsSuccessor(StoreLoss loss, long lastPush)
     {
         var firstId = loss.ReplacedAt / UnixNanoseconds.PerMillisecond;
@@ -200,8 +201,8 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         return loss;
     }
 
-    /// <summary>New pushes need higher ids than the recovered ones. The last id may be unreadable, but no store has had
-    /// as many pushes as there were milliseconds since 1970.</summary>
+    /// <summary>Creates the loss record for a new file, whose pushes need higher ids than the recovered ones. The last
+    /// id may be unreadable, but no store has had as many pushes as there have been milliseconds since 1970.</summary>
     private StoreLoss CreateLoss()
     {
         var now = getNow();

@@ -2,55 +2,57 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>What the blocks hold of one stream. Only the thread that replaces parts changes it. Times are ns since the
-/// epoch.</summary>
-/// <param name="FirstCounted">The <see cref="StoreBlock.Sequence"/> of the first block that it counts.</param>
+/// <summary>Statistics about one stream in the blocks. Only the thread that replaces parts changes them. Times are ns
+/// since the epoch.</summary>
+/// <param name="FirstCounted">The <see cref="StoreBlock.Sequence"/> of the first block that the statistics
+/// include.</param>
 internal sealed record KnownStream(StreamRow Row, long FirstCounted)
 {
     public int Blocks { get; set; }
 
-    /// <summary>None of its lines is newer.</summary>
+    /// <summary>An upper bound for the timestamps of the stream's lines.</summary>
     public long Newest { get; set; } = long.MinValue;
 
-    /// <summary>The latest time at which its lines begin in a block.</summary>
+    /// <summary>The latest time at which the stream's lines begin in any block.</summary>
     public long LatestStart { get; set; } = long.MinValue;
 
-    /// <summary>Null if it has no lines in the reserve.</summary>
+    /// <summary>Null if the stream has no lines in the reserve.</summary>
     public ReservedLines? Reserved { get; set; }
 }
 
-/// <summary>What the reserve holds of one stream.</summary>
+/// <summary>Statistics about one stream's lines in the reserve.</summary>
 internal sealed class ReservedLines
 {
     public int Blocks { get; set; }
 
     public long Bytes { get; set; }
 
-    /// <summary>The reserve has all lines that it got from this time on.</summary>
+    /// <summary>From this time on, the reserve still has every line of the stream that it received.</summary>
     public long From { get; set; } = long.MaxValue;
 
-    /// <summary>None of the lines is newer.</summary>
+    /// <summary>An upper bound for the timestamps of the reserved lines.</summary>
     public long Newest { get; set; } = long.MinValue;
 
-    /// <summary>No block that ends before this push has any of the lines.</summary>
+    /// <summary>No block that ends before this push has reserved lines of the stream.</summary>
     public long FirstPush { get; set; } = long.MaxValue;
 }
 
 /// <summary>The streams that the store knows without reading a block.</summary>
-/// <param name="MissingUntil">Streams can be missing that have no line after this time.</param>
-/// <param name="ServicesMissingUntil">The same for all streams of a service.</param>
+/// <param name="MissingUntil">Streams without a line after this time may be missing from the lists.</param>
+/// <param name="ServicesMissingUntil">Whole services without a line after this time may be missing from the
+/// lists.</param>
 internal sealed record KnownStreams(
     KnownStream[] OfBlocks, StreamRow[] OfHead, long MissingUntil, long ServicesMissingUntil)
 {
-    /// <summary>A stream can come twice.</summary>
+    /// <summary>The streams of the blocks and of the head. A stream can appear twice.</summary>
     public IEnumerable<StreamRow> Rows => OfBlocks.Select(stream => stream.Row).Concat(OfHead);
 
     public bool IsCompleteFrom(long time) => MissingUntil == long.MinValue || MissingUntil < time;
 }
 
-/// <summary>Counts the streams of the blocks, up to a limit. Beyond it, it forgets those that ended first, but keeps
-/// the streams of the reserve and one of each service. Not thread-safe.</summary>
-/// <param name="streamsMax">Besides those of the reserve, which the eviction limits.</param>
+/// <summary>Tracks the streams of the blocks, up to a limit. Beyond it, the streams that ended first are forgotten, but
+/// those of the reserve are kept, and the newest of each service is preferred. Not thread-safe.</summary>
+/// <param name="streamsMax">The limit on streams, not counting those of the reserve, which eviction limits.</param>
 internal sealed class StreamDirectory(int streamsMax)
 {
     private readonly Dictionary<StreamRow, KnownStream> _streams = [];
@@ -63,7 +65,8 @@ internal sealed class StreamDirectory(int streamsMax)
     public KnownStreams List(StreamRow[] ofHead) =>
         new(_listed ??= [.. _streams.Values], ofHead, _missingUntil, _servicesMissingUntil);
 
-    /// <param name="removed">The labels are empty if they could not be read. Their streams then stay known.</param>
+    /// <param name="removed">The labels of the removed parts. Unreadable labels are empty, and their streams then stay
+    /// known.</param>
     public void Exchange(IEnumerable<PartLabels> removed, PartLabels? added)
     {
         var kept = new HashSet<StreamRow>(added?.Part.IsReserved == true ? added.Streams : []);
@@ -72,7 +75,7 @@ internal sealed class StreamDirectory(int streamsMax)
             if (labels.Part is StoreBlock block) Remove(labels, block.Sequence, block.IsReserved, kept);
     }
 
-    /// <summary>Call it after the block was marked as reserved.</summary>
+    /// <summary>Moves a block's streams to the reserve. Call this after the block was marked as reserved.</summary>
     public void MoveToReserve(PartLabels labels)
     {
         var sequence = ((StoreBlock)labels.Part).Sequence;
@@ -114,7 +117,7 @@ internal sealed class StreamDirectory(int streamsMax)
         var end = Math.Min(labels.Part.Newest, long.MaxValue - 1) + 1;
         if (isReserved && labels.Streams.Length == 0)
         {
-            // Any stream can have had lines in it.
+            // The labels are unreadable, so any stream may have had lines in the block.
             foreach (var stream in _streams.Values) stream.Reserved?.From = Math.Max(stream.Reserved.From, end);
         }
 
@@ -135,7 +138,7 @@ internal sealed class StreamDirectory(int streamsMax)
         }
     }
 
-    /// <summary>Frees a quarter, so that it is rarely needed.</summary>
+    /// <summary>Forgets streams until a quarter of the limit is free, so that trimming is rare.</summary>
     private void Trim()
     {
         var services = new HashSet<(string Tenant, ServiceOrigin Origin, string Name)>();

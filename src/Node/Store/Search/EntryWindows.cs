@@ -4,10 +4,11 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Node.Store.Search;
 
-/// <summary>Recognizes lines that surely begin an entry, although the lines were not read from their start.</summary>
+/// <summary>Recognizes lines that certainly begin an entry, even if reading started in the middle of the log.</summary>
 internal struct EntryBoundaries
 {
-    /// <summary>No stack trace has so many lines in a row that look like first lines.</summary>
+    /// <summary>After this many consecutive lines that look like first lines, the reader cannot be inside a stack
+    /// trace.</summary>
     private const int FirstLinesMin = 8;
 
     private EntryJoiner _joiner;
@@ -31,8 +32,8 @@ internal struct EntryBoundaries
     }
 }
 
-/// <summary>The time ranges of one source that may hold the entries of some of its lines. Each boundary between
-/// entries narrows them, in whichever order the blocks are read. Not thread-safe.</summary>
+/// <summary>The time ranges of one source that may hold the entries of some given lines. Each boundary between entries
+/// narrows them, in whichever order the blocks are read. Not thread-safe.</summary>
 internal sealed class EntryWindows
 {
     /// <summary>How far an entry may extend on each side of a line, ns.</summary>
@@ -40,11 +41,12 @@ internal sealed class EntryWindows
 
     private readonly long[] _times;
 
-    // Inclusive. A window ends at the boundary's own line, which shows the asker that the entry is complete.
+    // Both are inclusive. A window includes the boundary's own line, which shows the requester that the entry is
+    // complete.
     private readonly long[] _starts;
     private readonly long[] _ends;
 
-    /// <param name="timestamps">At least one.</param>
+    /// <param name="timestamps">The timestamps of the given lines; at least one.</param>
     public EntryWindows(IEnumerable<long> timestamps)
     {
         _times = [.. timestamps.Select(time => Math.Clamp(time, 0, long.MaxValue - ReachMax - 1)).Distinct().Order()];
@@ -52,10 +54,10 @@ internal sealed class EntryWindows
         _ends = [.. _times.Select(time => time + ReachMax)];
     }
 
-    /// <summary>Inclusive.</summary>
+    /// <summary>The inclusive start of the first window.</summary>
     public long From => _starts[0];
 
-    /// <summary>Exclusive.</summary>
+    /// <summary>The exclusive end of the last window.</summary>
     public long To => _ends[^1] + 1;
 
     public bool Overlaps(long oldest, long newest)

@@ -11,7 +11,7 @@ namespace Weir.Node.Store.Search;
 /// first line. The object is reused for the next entry, so a visitor must not keep it.</summary>
 internal sealed class ErrorEntry
 {
-    /// <summary>Metadata that is shown with an entry.</summary>
+    /// <summary>The limit on metadata fields that are shown with an entry.</summary>
     private const int FieldsMax = 200;
 
     // The metadata, and then the lines.
@@ -22,24 +22,26 @@ internal sealed class ErrorEntry
     private int _index;
     private long _writtenAt;
 
-    /// <summary>With its service.</summary>
+    /// <summary>The entry's stream, including its service label.</summary>
     public LabelSet Stream { get; private set; } = null!;
 
     public LineOrigin Origin { get; private set; }
 
     public long Timestamp { get; private set; }
 
-    /// <summary>Not null if it comes from a summary. It then has no text, and no metadata but its pod.</summary>
+    /// <summary>The summarized kind if the entry comes from a summary; otherwise null. Such an entry has no text, and
+    /// no metadata except its pod.</summary>
     public SummarizedKind? Summary { get; private set; }
 
-    /// <summary>The entries that it stands for, from <see cref="First"/> to <see cref="Timestamp"/>.</summary>
+    /// <summary>The number of entries that this object represents, from <see cref="First"/> to
+    /// <see cref="Timestamp"/>.</summary>
     public long Count { get; private set; }
 
     public long First { get; private set; }
 
     public LineLevel Level { get; set; }
 
-    /// <summary>Set once it has ended, as is the service.</summary>
+    /// <summary>The identity of the error. Like the service, it is set once the entry has ended.</summary>
     public ErrorIdentity Identity { get; set; }
 
     public string Service { get; set; } = "";
@@ -49,7 +51,7 @@ internal sealed class ErrorEntry
     /// <summary>Its lines, joined with line feeds.</summary>
     public ReadOnlySpan<byte> Text => _bytes.AsSpan(_metadataLength.._length);
 
-    /// <param name="index">The place of the line in its push.</param>
+    /// <param name="index">The position of the line in its push.</param>
     public void Begin(
         LabelSet stream, in LineOrigin origin, int index, long timestamp, ReadOnlySpan<byte> metadata,
         ReadOnlySpan<byte> line)
@@ -89,7 +91,7 @@ internal sealed class ErrorEntry
 
     public ulong GetFormerKind() => Summary?.FormerKind ?? ErrorFingerprint.GetFormerKind(Text, Metadata);
 
-    /// <returns>The time in its text if it is an old line of a file; otherwise 0.</returns>
+    /// <returns>The time written in the entry's text if it is an old line of a file; otherwise 0.</returns>
     public long FindWrittenAt()
     {
         if (Summary is not null) return _writtenAt;
@@ -104,10 +106,10 @@ internal sealed class ErrorEntry
 
     public void AddTo(LineCounts counts) => counts.Add(Stream, Level, Timestamp, pod: PodLabels.GetPod(Metadata));
 
-    /// <summary>Its first line, as a search finds it.</summary>
+    /// <summary>Returns the entry's first line as a search result.</summary>
     public FoundLine ToFoundLine() => ToFoundLine(Text[.._firstLineLength]);
 
-    /// <summary>All its lines as one.</summary>
+    /// <summary>Returns all the entry's lines as one search result.</summary>
     public FoundLine ToWholeLine() => ToFoundLine(Text);
 
     private FoundLine ToFoundLine(ReadOnlySpan<byte> text)

@@ -18,11 +18,11 @@ namespace Weir.Node.Store.Search;
 internal sealed class ErrorScan(
     LineQuery query, LabelSets labelSets, Action<ErrorEntry> visit, CancellationToken cancel)
 {
-    /// <summary>Sources whose entries are held. Beyond that, all entries end, which splits a trace only if it also
-    /// spans two pushes.</summary>
+    /// <summary>The limit on sources with an open entry. Beyond it, all entries are ended, which splits a trace only if
+    /// it also spans two pushes.</summary>
     private const int SourcesMax = 10_000;
 
-    /// <summary>Streams whose labels are remembered, once they recur. Further ones are parsed each time, because
+    /// <summary>The limit on recurring streams whose labels are cached. Further ones are parsed each time, because
     /// replacing entries would leave garbage in the oldest generation of the heap.</summary>
     private const int StreamsMax = 10_000;
 
@@ -32,14 +32,15 @@ internal sealed class ErrorScan(
     private readonly HashSet<ulong> _seenLabels = [];
     private readonly Dictionary<ulong, Source> _sources = [];
 
-    // Pairs of a kind and an id for which all masks have been tried, which can be 300.
+    // Caches the pairs of a kind and an id that do not match under any mask, because there can be 300 masks to try.
     private readonly HashSet<ulong> _unrelated = [];
     private readonly List<Line> _lines = [];
 
-    /// <summary>Says of each line whether it is read; null: all are.</summary>
+    /// <summary>Decides for each line whether it is read. Null reads all lines.</summary>
     public LinePredicate? IsCounted { get; init; }
 
-    /// <summary>The next lines can continue an entry, but entries that begin in them are not passed on.</summary>
+    /// <summary>If true, the next lines can continue an entry, but entries that begin in them are not passed
+    /// on.</summary>
     public bool IsContext { get; set; }
 
     /// <summary>Whether entries of this level are errors for the query.</summary>
@@ -82,7 +83,8 @@ internal sealed class ErrorScan(
             var metadata = request[line.Metadata];
             var id = metadata.IsEmpty ? stream.Key : stream.Key + EntrySource.GetKey(metadata);
             if (source?.Id != id) source = Enter(id, touched, followsGap);
-            // A routine line matters only if a line of another sort follows it, which may be its trace.
+            // A routine line is deferred: it matters only if a different kind of line follows, which may be its stack
+            // trace.
             if (metadata.IsEmpty && stream.Level is null && source!.Headers.TryMatch(request[line.Text]))
             {
                 source.Deferred = line;
@@ -121,7 +123,8 @@ internal sealed class ErrorScan(
         _sources.Clear();
     }
 
-    /// <summary>Errors, and also warnings if the filter asks for them and not for ordinary lines.</summary>
+    /// <summary>Returns the levels to report: errors, and also warnings if the filter selects them but not info
+    /// lines.</summary>
     private static int GetLevels(LogFilter filter)
     {
         var least = filter.Wants(LineLevel.Info) ? LineLevel.Error : LineLevel.Warn;
@@ -166,8 +169,8 @@ internal sealed class ErrorScan(
         (long, int) GetRank(Line line) => (isInterleaved[line.Stream] ? line.Time : 0, line.Index);
     }
 
-    /// <param name="transient">For streams that are not remembered. The shared table would keep an entry for each.
-    /// </param>
+    /// <param name="transient">The table for streams that are not cached, because the shared table would keep an entry
+    /// for each.</param>
     private KnownStream? Find(string tenant, ReadOnlySpan<byte> labels, ref LabelSets? transient)
     {
         var text = Encoding.UTF8.GetString(labels);
@@ -257,33 +260,35 @@ internal sealed class ErrorScan(
     private static Range Locate(ReadOnlySpan<byte> request, ReadOnlySpan<byte> part) =>
         request.Overlaps(part, out var start) ? start..(start + part.Length) : default;
 
-    /// <param name="Labels">With the service.</param>
+    /// <param name="Labels">The labels, including the service.</param>
     private sealed record KnownStream(
         LabelSet Labels, ulong SourceKey, ulong Key, string Service, LineLevel? Level, bool IsSelected);
 
-    /// <param name="Stream">Its place among the streams that are read.</param>
+    /// <param name="Stream">The stream's index among the streams that are read.</param>
     private readonly record struct Line(long Time, int Index, int Stream, Range Text, Range Metadata);
 
-    /// <summary>Lines that can form entries: a key, divided by metadata such as stdout and stderr.</summary>
+    /// <summary>The lines that can form entries together: those of one key, further divided by metadata such as stdout
+    /// and stderr.</summary>
     private sealed class Source(ulong id)
     {
-        // A field, because reading changes it.
+        // This is a field because the reader is a mutable struct.
         public EntryReader Reader;
 
         public ulong Id => id;
 
-        /// <summary>Most sources never have an error.</summary>
+        /// <summary>The current entry. It is created on demand, because most sources never have an error.</summary>
         public ErrorEntry Entry => field ??= new();
 
         public RoutineHeaders Headers { get; } = new();
 
-        /// <summary>Its last line, if that is a routine line of the current push and has not been read.</summary>
+        /// <summary>The source's last line, if it is a routine line of the current push that has not been
+        /// processed.</summary>
         public Line? Deferred { get; set; }
 
         /// <summary>The stream of the entry; null if the current entry is not kept.</summary>
         public KnownStream? Held { get; set; }
 
-        /// <summary>It has a line in the current push.</summary>
+        /// <summary>Whether the source has a line in the current push.</summary>
         public bool IsTouched { get; set; }
     }
 }

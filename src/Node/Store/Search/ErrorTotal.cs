@@ -8,7 +8,7 @@ namespace Weir.Node.Store.Search;
 /// <summary>What a summary keeps of the errors of one stream, pod and kind. Compared by reference.</summary>
 internal sealed class SummarizedKind
 {
-    /// <summary>"" for none.</summary>
+    /// <summary>The tenant; "" for none.</summary>
     public required string Tenant { get; init; }
 
     public required LabelSet Stream { get; init; }
@@ -17,15 +17,15 @@ internal sealed class SummarizedKind
 
     public required ErrorIdentity Identity { get; init; }
 
-    /// <summary>Only the pod, from which a query derives the service.</summary>
+    /// <summary>Metadata with only the pod, from which a query derives the service.</summary>
     public required byte[] Metadata { get; init; }
 
-    /// <summary>Of one of the entries, as is the title.</summary>
+    /// <summary>The former fingerprint of one of the entries. The title is also from one of them.</summary>
     public required ulong FormerKind { get; init; }
 
     public required string Title { get; init; }
 
-    /// <summary>Derived, and never stored.</summary>
+    /// <summary>Derives the service from the stream and the pod. The service is never stored.</summary>
     public string GetService() => ServiceName.FindWorkload(Stream, Metadata) ?? ServiceName.OfErrors(Stream);
 }
 

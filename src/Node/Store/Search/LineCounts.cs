@@ -7,7 +7,7 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Search;
 
-/// <summary>Lines, and those of them at the level error or above.</summary>
+/// <summary>A number of lines, and how many of them have the level error or above.</summary>
 internal readonly record struct LineTally(long Lines, long Errors)
 {
     public static LineTally operator +(LineTally one, LineTally other) =>
@@ -26,7 +26,7 @@ internal sealed class CountedService(ServiceIdentity service)
 /// <param name="step">The length of a bucket, ns.</param>
 internal sealed class LineCounts(long from, long step, int buckets)
 {
-    /// <summary>Values of labels that are counted; further ones are left out.</summary>
+    /// <summary>The limit on distinct label values that are counted. Further ones are omitted.</summary>
     private const int ValuesMax = 50_000;
 
     private readonly long[] _counts = new long[LineLevels.Count * buckets];
@@ -38,10 +38,10 @@ internal sealed class LineCounts(long from, long step, int buckets)
     private LabelSet? _stream;
     private LineTally _ofStream;
 
-    /// <summary>By bucket, those lines of the level unknown that continue an error.</summary>
+    /// <summary>For each bucket, the number of lines without a level that continue an error.</summary>
     public long[] TraceLines { get; } = new long[buckets];
 
-    /// <summary>Each label of the counted lines.</summary>
+    /// <summary>The counts for each label of the counted lines.</summary>
     public IReadOnlyDictionary<Label, LineTally> Labels
     {
         get
@@ -61,14 +61,14 @@ internal sealed class LineCounts(long from, long step, int buckets)
     /// <summary>The counted lines by service, with a value for each of its streams and pods.</summary>
     public IEnumerable<CountedService> Services => _services.Values;
 
-    /// <summary>Lines whose times have one bucket can be added at once.</summary>
+    /// <summary>Returns the bucket of a timestamp. Lines in the same bucket can be added together.</summary>
     public int BucketOf(long timestamp) => (int)Math.Clamp((timestamp - from) / step, 0, buckets - 1);
 
-    /// <summary>The lines of a level, by bucket.</summary>
+    /// <summary>Returns the line counts of a level, by bucket.</summary>
     public Span<long> Of(LineLevel level) => _counts.AsSpan((int)level * buckets, buckets);
 
-    /// <param name="stream">With its <see cref="ServiceName"/>.</param>
-    /// <param name="pod">From the metadata.</param>
+    /// <param name="stream">The lines' stream, including its <see cref="ServiceName"/>.</param>
+    /// <param name="pod">The pod from the structured metadata.</param>
     public void Add(LabelSet stream, LineLevel level, long timestamp, long lines = 1, ReadOnlySpan<byte> pod = default)
     {
         var podHash = pod.IsEmpty ? 0 : TableHash.Of(pod, 0);

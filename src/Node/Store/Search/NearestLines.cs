@@ -2,24 +2,25 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Store.Search;
 
-/// <summary>The newest, or oldest, of the lines that it is given, each once. Not thread-safe.</summary>
-/// <remarks>Lines that are the same in stream, time and text are one, as in Loki's answers.</remarks>
+/// <summary>Keeps the newest, or oldest, of the lines added to it, without duplicates. Not thread-safe.</summary>
+/// <remarks>As in Loki, lines with the same stream, time and text count as one.</remarks>
 internal sealed class NearestLines(int limit, bool isForward)
 {
-    /// <summary>Bytes of one line; the rest is cut off.</summary>
+    /// <summary>The size limit of one line, in bytes. The rest is cut off.</summary>
     public const int LineBytesMax = 64 << 10;
 
-    /// <summary>Bytes of all lines as JSON, at worst: they fit into one message between nodes.</summary>
+    /// <summary>The limit on the worst-case JSON size of all lines, so that they fit into one message between
+    /// nodes.</summary>
     public const int BytesMax = 6 << 20;
 
-    // Names, time and node of a line in an answer, and the same for a label.
+    // The JSON overhead of a line (field names, time and node), and of a label.
     private const int LineCost = 320;
     private const int LabelCost = 16;
 
     private readonly Dictionary<(long, LabelSet, string), Kept> _known = [];
     private readonly SortedSet<Kept> _kept = new(Comparer<Kept>.Create((one, other) => one.Rank.CompareTo(other.Rank)));
     private readonly int _sign = isForward ? 1 : -1;
-    private long _edge = long.MaxValue; // the farthest time that is wanted, with the sign
+    private long _edge = long.MaxValue; // the farthest wanted time, multiplied by the sign
     private long _arrivals;
     private long _bytes;
 
@@ -31,10 +32,10 @@ internal sealed class NearestLines(int limit, bool isForward)
     /// <summary>While <see cref="IsFull"/>: the time at which the lines end.</summary>
     public long Edge => _sign * _edge;
 
-    /// <summary>The nearest first.</summary>
+    /// <summary>The lines, nearest first.</summary>
     public IEnumerable<FoundLine> Lines => _kept.Select(kept => kept.Line);
 
-    /// <summary>Whether a line of these times could still be among them.</summary>
+    /// <summary>Whether a line between these times could still be kept.</summary>
     public bool Wants(long oldest, long newest) => (isForward ? oldest : -newest) <= _edge;
 
     public void Add(FoundLine line)
@@ -55,7 +56,8 @@ internal sealed class NearestLines(int limit, bool isForward)
         if (isFull) _edge = _kept.Max!.Rank.Time;
     }
 
-    /// <summary>Somebody has left out lines beyond this time: those of others would hide the gap.</summary>
+    /// <summary>Ends the result at this time, because one source of lines has omitted those beyond it. Lines from other
+    /// sources would hide that gap.</summary>
     public void EndAt(long timestamp)
     {
         _edge = Math.Min(_edge, _sign * timestamp);
@@ -73,7 +75,7 @@ internal sealed class NearestLines(int limit, bool isForward)
 
     private static int Weigh(in LineOrigin origin) => 2 * (int)origin.State + (origin.IsSecondHand ? 0 : 1);
 
-    /// <summary>Its bytes in an answer, at worst.</summary>
+    /// <summary>Returns the worst-case size of a line in a response, in bytes.</summary>
     public static int CostOf(FoundLine line)
     {
         var bytes = LineCost + CostOf(line.Text);
@@ -82,7 +84,7 @@ internal sealed class NearestLines(int limit, bool isForward)
         return bytes;
     }
 
-    /// <summary>JSON takes up to six bytes for a character.</summary>
+    /// <summary>Returns the worst-case size of a text in JSON, where a character takes up to six bytes.</summary>
     private static int CostOf(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~')
         ? text.Sum(unit => unit is < ' ' or > '~' or '"' or '\\' ? 6 : 1)
         : text.Length + text.AsSpan().Count('"') + text.AsSpan().Count('\\');

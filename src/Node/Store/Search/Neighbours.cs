@@ -8,7 +8,8 @@ namespace Weir.Node.Store.Search;
 /// <summary>Collects the lines that may share an entry with given lines, for one search. Not thread-safe.</summary>
 internal sealed class Neighbours
 {
-    /// <summary>Characters that are collected before they go to the answer, which has limits of its own.</summary>
+    /// <summary>How many characters are buffered before the lines are passed to the result, which has its own
+    /// limits.</summary>
     private const int HeldLengthMax = 8 << 20;
 
     private const int LineCost = 100;
@@ -31,7 +32,7 @@ internal sealed class Neighbours
 
     public bool Overlaps(long oldest, long newest) => Sources.Any(source => source.Windows.Overlaps(oldest, newest));
 
-    /// <param name="lines">Of one push, as <see cref="PushEntries"/> orders them.</param>
+    /// <param name="lines">The lines of one push, in the order of <see cref="PushEntries"/>.</param>
     /// <param name="create">Makes the result for a line.</param>
     public void Read(
         ReadOnlySpan<byte> request, ReadOnlySpan<PushLine> lines, string tenant,
@@ -72,6 +73,6 @@ internal sealed class Neighbours
         _heldLength = 0;
     }
 
-    /// <param name="StreamKey">The <see cref="EntrySource"/> key of its labels alone.</param>
+    /// <param name="StreamKey">The <see cref="EntrySource"/> key of the source's labels, without its metadata.</param>
     internal sealed record Source(string Tenant, ulong StreamKey, EntryWindows Windows, List<FoundLine> Held);
 }

@@ -8,18 +8,18 @@ namespace Weir.Node.Store.Search;
 
 /// <summary>A line of a push, and its place in an entry.</summary>
 /// <param name="Source">Its <see cref="EntrySource"/> key.</param>
-/// <param name="Index">Counts the streams and lines of the push, in wire order.</param>
-/// <param name="Text">Its place in the request.</param>
-/// <param name="Content">The place of its metadata in the request.</param>
+/// <param name="Index">The position among the streams and lines of the push, in wire order.</param>
+/// <param name="Text">The range of the line's text in the request.</param>
+/// <param name="Content">The range of the line's metadata in the request.</param>
 internal record struct PushLine(
     ulong Source, long Timestamp, int Index, LabelSet Stream, LineLevel? StreamLevel, Range Text, Range Content)
 {
     public LineLevel Level { get; set; }
 
-    /// <summary>The level of its entry, as far as that is in the push.</summary>
+    /// <summary>The level of the line's entry, as far as the entry is in this push.</summary>
     public LineLevel EntryLevel { get; set; }
 
-    /// <summary>The place of that entry's first line in the request.</summary>
+    /// <summary>The range of the entry's first line in the request.</summary>
     public Range FirstText { get; set; }
 }
 
@@ -32,32 +32,34 @@ internal sealed class PushEntries(LabelSets labelSets)
         new(labelSets, labels => new KnownStream(labels, EntrySource.GetKey(labels), LineLevels.OfStream(labels)));
     private readonly LabelSet _empty = labelSets.Empty;
 
-    // By a line's index, its place in _lines.
+    // Maps a line's index to its position in _lines.
     private readonly List<int> _places = [];
     private bool _isJoined;
     private bool _followsError;
 
-    /// <summary>Call it before each push.</summary>
+    /// <summary>Resets the state. Call this before each push.</summary>
     public void Reset()
     {
         _isJoined = false;
         _followsError = false;
     }
 
-    /// <summary>The level of the reader's line. Unlike <see cref="LineLevels.Of"/>, it counts an entry once.</summary>
+    /// <summary>Returns the level of the reader's line. Unlike <see cref="LineLevels.Of"/>, it considers the line's
+    /// entry, so that a multi-line error counts once.</summary>
     /// <param name="index">See <see cref="PushLine.Index"/>.</param>
     public LineLevel GetLevel(ReadOnlySpan<byte> request, int index, LineLevel? ofStream, in PushRequestReader reader)
     {
         if ((LineLevels.OfMetadata(reader.EntryContent) ?? ofStream) is { } stated) return stated;
         var line = reader.Line;
         var level = LineLevels.OfText(line);
-        // A line of a trace that has a level of its own is an error, or is indented. That spares most lines a parse.
+        // A trace line with a level of its own is either an error or indented. Checking that first avoids parsing the
+        // push for most lines.
         var mayContinue = level >= LineLevel.Error || (level != LineLevel.Unknown && line[0] <= (byte)' ');
         return mayContinue && !EntryJoiner.BeginsEntry(line) ? GetLine(request, index).Level : level;
     }
 
-    /// <summary>Whether a line without a level continues an error. Call it for the lines in their order: only one that
-    /// follows an error is parsed.</summary>
+    /// <summary>Whether a line without a level continues an error. Call it for the lines in their order, because only a
+    /// line that follows an error is parsed.</summary>
     /// <param name="index">See <see cref="PushLine.Index"/>.</param>
     public bool CheckTraceLine(ReadOnlySpan<byte> request, int index, LineLevel level, ReadOnlySpan<byte> line)
     {
@@ -70,7 +72,7 @@ internal sealed class PushEntries(LabelSets labelSets)
     /// <param name="index">See <see cref="PushLine.Index"/>.</param>
     public PushLine GetLine(ReadOnlySpan<byte> request, int index) => GetLines(request)[_places[index]];
 
-    /// <returns>By source, and oldest first within a source.</returns>
+    /// <returns>The lines, grouped by source, and oldest first within a source.</returns>
     public ReadOnlySpan<PushLine> GetLines(ReadOnlySpan<byte> request)
     {
         if (!_isJoined)

@@ -12,10 +12,10 @@ namespace Weir.Node.Store.Search;
 /// <summary>Reads pushes line by line for one query. Not thread-safe.</summary>
 internal sealed class PushScan(LineQuery query, LabelSets labelSets, CancellationToken cancel)
 {
-    /// <summary>Streams whose answer is remembered.</summary>
+    /// <summary>The limit on streams whose selection is cached.</summary>
     private const int KnownMax = 10_000;
 
-    /// <summary>Metadata and extracted labels that are shown with a line.</summary>
+    /// <summary>The limit on metadata fields and extracted labels that are shown with a line.</summary>
     private const int FieldsMax = 200;
 
     private readonly FilterMatcher _matcher = new(query.Filter) { IgnoresLevel = true };
@@ -23,10 +23,10 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     private readonly bool _usesEntryLevels = query.UsesEntryLevels;
     private readonly Dictionary<string, LabelSet?> _known = new(StringComparer.Ordinal);
 
-    /// <summary>Says of each line that matches whether it is counted; null: all are.</summary>
+    /// <summary>Decides for each matching line whether it is counted. Null counts all.</summary>
     public Func<LabelSet, long, ReadOnlySpan<byte>, bool>? IsCounted { get; init; }
 
-    /// <summary>Older neighbours have expired, ns since the epoch.</summary>
+    /// <summary>Neighbouring lines older than this time have expired, in ns since the epoch.</summary>
     public long KeptFrom { get; init; } = long.MinValue;
 
     /// <summary>Gets each line that matches.</summary>
@@ -57,7 +57,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         }
     }
 
-    /// <summary>The same for a request that is decoded.</summary>
+    /// <summary>Finds or counts the lines of a request that is already decompressed.</summary>
     public void Walk(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
     {
         _entries.Reset();
@@ -104,8 +104,8 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         }
     }
 
-    /// <summary>A push may lack the message before a trace: it was sent earlier, or in the stream of another level.
-    /// The asker decides then.</summary>
+    /// <summary>Whether a line's entry may have a wanted level. A push may lack the message before a trace, if it was
+    /// sent earlier or in the stream of another level. The requester then decides.</summary>
     private bool MayHaveWantedLevel(ReadOnlySpan<byte> request, int index, ReadOnlySpan<byte> text)
     {
         if (EntryReader.IsWholeEntry(text)) return false;
@@ -135,7 +135,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         };
     }
 
-    /// <returns>Null when no line of it matches.</returns>
+    /// <returns>The stream's labels with its service; null if the filter does not select the stream.</returns>
     private LabelSet? Select(ReadOnlySpan<byte> labels)
     {
         var text = Encoding.UTF8.GetString(labels);

@@ -3,13 +3,13 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Store.Search;
 
-/// <summary>How far a search of the store has come, for the answer of one that runs out of time.</summary>
+/// <summary>Tracks how far a search of the store has progressed, for the response of a search that times out.</summary>
 internal sealed class SearchProgress
 {
     private long? _edge;
     private bool _isForward;
 
-    /// <summary>All lines that are nearer than this range have been read.</summary>
+    /// <summary>Records that all lines nearer than this range have been read.</summary>
     public void Reach(long oldest, long newest, bool isForward)
     {
         _isForward = isForward;
@@ -20,7 +20,7 @@ internal sealed class SearchProgress
     public string? DescribeCovered()
     {
         if (_edge is null) return null;
-        // Times are printed in whole seconds, which must not claim too much.
+        // Times are printed in whole seconds, so they are rounded to claim no more than was read.
         return _isForward ? $"before {Format(_edge.Value)}"
             : $"after {Format(_edge.Value + UnixNanoseconds.PerSecond - 1)}";
     }

@@ -1,27 +1,28 @@
 namespace Weir.Node.Store.Search;
 
 /// <summary>How far back the reserved lines of a small service reach.</summary>
-/// <param name="Tenant">"" for none.</param>
-/// <param name="From">ns since the epoch.</param>
-/// <param name="IsPartial">Some of its streams have no reserved lines.</param>
+/// <param name="Tenant">The tenant; "" for none.</param>
+/// <param name="From">The time of the service's oldest reserved line, in ns since the epoch.</param>
+/// <param name="IsPartial">Some of the service's streams have no reserved lines.</param>
 internal sealed record ServiceHistory(string Tenant, string Service, long From, bool IsPartial);
 
 /// <summary>How far back a full store reaches for the streams of a search.</summary>
-/// <param name="From">For services that are not listed, ns since the epoch.</param>
-/// <param name="Services">Those that reach further back, by name.</param>
+/// <param name="From">How far back the store reaches for services that are not listed, in ns since the epoch.</param>
+/// <param name="Services">The services that reach further back, ordered by name.</param>
 internal sealed record StoreHistory(long From, IReadOnlyList<ServiceHistory> Services)
 {
     public const int ServicesMax = 200;
 
     private const int NamedMax = 5;
 
-    /// <summary>A limit was raised after the lines had been deleted, or the disk was full.</summary>
+    /// <summary>Whether the store has free space despite deleted lines: its limit was raised afterwards, or the disk
+    /// was full.</summary>
     public bool HasRoom { get; init; }
 
-    /// <summary>Another node may have sent anything.</summary>
+    /// <summary>Validates a history received from another node.</summary>
     public bool IsValid() => Services is { Count: <= ServicesMax } && Services.All(one => one?.Service is not null);
 
-    /// <summary>From when the store has all lines of a service.</summary>
+    /// <summary>Returns the time from which the store has all lines of a service.</summary>
     public long GetCompleteFrom(string tenant, string service) =>
         Services.FirstOrDefault(one => one.Tenant == tenant && one.Service == service && !one.IsPartial)?.From ?? From;
 

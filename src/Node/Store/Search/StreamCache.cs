@@ -12,7 +12,7 @@ internal sealed class StreamCache<T>(LabelSets labelSets, Func<LabelSet, T> deri
 
     private readonly Dictionary<ulong, Known> _known = [];
 
-    /// <param name="text">Malformed labels count as none.</param>
+    /// <param name="text">The text of the labels. Malformed labels are treated as an empty set.</param>
     public T Get(ReadOnlySpan<byte> text)
     {
         var hash = TableHash.Of(text, 0);

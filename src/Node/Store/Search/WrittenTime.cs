@@ -16,8 +16,9 @@ internal static partial class WrittenTime
     /// <summary>A local time can be this far behind UTC.</summary>
     private static readonly TimeSpan OffsetMax = TimeSpan.FromHours(12);
 
-    /// <param name="timestamp">Of the entry, in Unix nanoseconds like the result.</param>
-    /// <returns>0 unless the line was certainly written long before its timestamp.</returns>
+    /// <param name="timestamp">The entry's timestamp, in Unix nanoseconds like the result.</param>
+    /// <returns>The time in the line's header if the line was certainly written long before its timestamp; otherwise
+    /// 0.</returns>
     public static long FindIfOld(ReadOnlySpan<byte> line, long timestamp)
     {
         var header = Header().Match(Encoding.UTF8.GetString(line[..Math.Min(line.Length, HeaderBytesMax)]));
@@ -36,7 +37,8 @@ internal static partial class WrittenTime
         return isOld && written > DateTimeOffset.UnixEpoch ? UnixNanoseconds.Of(written) : 0;
     }
 
-    /// <summary>At the start, in a time field or in an access log. Any other time is data.</summary>
+    /// <summary>Matches a time at the start of a line, in a time field, or in an access log. A time anywhere else is
+    /// treated as data.</summary>
     [GeneratedRegex(
         """
         (^\[? | ^\S+\ \S+\ \S+\ \[ | (^|^level=\w+\ )(time|ts|t)="? | ^\{[^{]*?"(time|ts|@?timestamp|@t)":\ ?")
