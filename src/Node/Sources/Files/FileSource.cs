@@ -217,7 +217,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 continue;
             }
 
-            if (!DeletedPods.MayStillWrite(key.Path)) tail.Retire();
+            if (!DeletedPods.MayStillWrite(key.Path)) tail.Retire(_exclusions.IsExcluded(key.Path));
             if (!tail.IsDone) continue;
             _tails.Remove(key);
             await tail.DisposeAsync();

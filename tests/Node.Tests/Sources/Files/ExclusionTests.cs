@@ -105,6 +105,22 @@ public sealed class ExclusionTests : IAsyncLifetime
         Assert.Equal(isSelected ? ["rest"] : [], _files.Receiver.Texts);
     }
 
+    [Theory]
+    [InlineData("number")]
+    [InlineData("number copy")]
+    public async Task A_log_that_is_excluded_after_a_rotation_is_not_followed_any_longer(string rotation)
+    {
+        _files.Timings = _files.Timings with { RenamedQuiet = TimeSpan.FromHours(1) };
+        await ReadFirstAsync("none");
+        Rotate(rotation, 1);
+        await _files.Receiver.UntilLineAsync("after 1");
+
+        await _files.ApplyAsync(
+            [FileSourceFixture.Target(_files.PathOf("*.log"), ("__path_exclude__", _files.PathOf("a.log")))]);
+
+        await Signals.PollAsync("the end of the tail", () => _files.States.Count == 0);
+    }
+
     [Fact]
     public async Task A_neighbour_is_not_sent_when_it_is_compressed_or_begins_like_the_log()
     {

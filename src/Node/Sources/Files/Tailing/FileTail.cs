@@ -29,6 +29,7 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private Task _run = Task.CompletedTask;
     private FileRecovery? _recovery; // set while the files of its positions cannot be examined
+    private volatile bool _isExcluded;
 
     /// <param name="slot">Distinguishes several tails of one path that have different labels. Usually 0.</param>
     public FileTail(FileTailSetting setting, string path, int slot, LabelSet labels, StartAt startAt)
@@ -104,7 +105,13 @@ internal sealed class FileTail : IAsyncDisposable
     }
 
     /// <summary>Called when the path is no longer a target. The tail finishes its open files, and then ends.</summary>
-    public void Retire() => SetRetiring(true);
+    /// <param name="isExcluded">The tail ends once it has caught up. While it waited for late lines in a rotated file,
+    /// it would also send the new lines of the excluded path.</param>
+    public void Retire(bool isExcluded = false)
+    {
+        _isExcluded = isExcluded;
+        SetRetiring(true);
+    }
 
     /// <summary>Called when the path is still a target, or has become one again. Cancels
     /// <see cref="Retire"/>.</summary>
@@ -232,7 +239,7 @@ internal sealed class FileTail : IAsyncDisposable
             _hints.Update();
             await _files.CloseFinishedAsync(cancel);
             _recorder.NoteCaughtUp();
-            var mayEnd = _path.IsRetiring && !_files.HasReplaced;
+            var mayEnd = _path.IsRetiring && (_isExcluded || !_files.HasReplaced);
             if (mayEnd && isLastPass)
             {
                 await EndAsync(cancel);
