@@ -18,7 +18,8 @@ namespace Weir.Node.Alerting;
 internal static class AlertsCommand
 {
     private const int NamesShownMax = 20, UncheckedShownMax = 10;
-    private const string SetupHint = $"Set {AlertSettings.UrlVariable}, or add an alerting block with a receiver.";
+    private const string SetupHint =
+        $"Set {AlertSettings.UrlVariable} and restart Weir, or add an alerting block with a receiver.";
 
     public static Command Create()
     {

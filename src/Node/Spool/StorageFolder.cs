@@ -73,6 +73,7 @@ internal static partial class StorageFolder
             CloseFolder(path, IsShared(path), log);
         }
 
+        CheckSpoolOwner(path);
         foreach (var kept in ListUsed(path)) CloseContent(kept);
     }
 
@@ -142,6 +143,16 @@ internal static partial class StorageFolder
         var isNew = Access(path, ReadWriteSearch) == 0 && !HasSpool(path);
         throw OfAnotherUser($"the storage path {path}", owner, $"chown -R {user} {path}",
             isNew ? $", or specify a subfolder for Weir to create (--storage.path={Inside(path)})" : "");
+    }
+
+    /// <summary>A restore or a copy by root can leave the spool to another user than the folder around it.</summary>
+    private static void CheckSpoolOwner(string path)
+    {
+        var spool = Path.Combine(path, Spool);
+        if (!HasSpool(path) || IsWritable(spool)) return;
+        var owner = OwnerOf(spool);
+        var user = LibC.EffectiveUser();
+        if (owner != user) throw OfAnotherUser(spool, owner, $"chown -R {user} {path}");
     }
 
     private static IOException OfAnotherUser(string what, uint owner, string command, string alternative = "") => new(

@@ -21,6 +21,19 @@ public sealed class StorageOwnerTests : SinkTrial
     }
 
     [Fact]
+    public async Task A_spool_that_belongs_to_root_names_the_remedy_to_the_owner_of_the_storage()
+    {
+        File.SetUnixFileMode(Folder, (UnixFileMode)0b111_101_101);
+        Directory.CreateDirectory($"{Data}/spool", (UnixFileMode)0b111_000_000);
+        await Process.Start("chown", ["12345", Data]).WaitForExitAsync();
+
+        await using var weir = WeirProcess.RunAs(
+            "setpriv", "/", "--reuid=12345", "--clear-groups", WeirProcess.Binary, "run", $"--storage.path={Data}");
+
+        await weir.SaidAsync($"chown -R 12345 {Data}");
+    }
+
+    [Fact]
     public async Task Positions_that_only_root_can_read_are_awaited_across_a_restart()
     {
         var (log, positions) = (Path.Combine(Folder, "a.log"), Path.Combine(Folder, "positions.yaml"));

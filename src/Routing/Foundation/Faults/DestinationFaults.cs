@@ -137,7 +137,8 @@ internal static class DestinationFaults
             + "endpoint.",
         Cause = "a host ignores its endpoint's {subject}",
         Remedy = "[[{is_shared:unless}configure the endpoint on the writers, and ]]remove [[{is_needed:if}these "
-            + "settings]][[{is_unneeded:if}the endpoint block]] here once its backlog is delivered",
+            + "settings]][[{is_unneeded:if}the endpoint block]] here once its backlog is delivered"
+            + "[[{is_shared:unless}; if its server is gone, remove it now, and the status offers to move the backlog]]",
         PromtailRemedy = "configure the client on the writers; a Promtail file needs a client, so "
             + FaultText.Convert + "remove the endpoint block here once its backlog is delivered",
     };

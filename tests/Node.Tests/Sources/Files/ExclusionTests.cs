@@ -110,7 +110,6 @@ public sealed class ExclusionTests : IAsyncLifetime
     [InlineData("number copy")]
     public async Task A_log_that_is_excluded_after_a_rotation_is_not_followed_any_longer(string rotation)
     {
-        _files.Timings = _files.Timings with { RenamedQuiet = TimeSpan.FromHours(1) };
         await ReadFirstAsync("none");
         Rotate(rotation, 1);
         await _files.Receiver.UntilLineAsync("after 1");

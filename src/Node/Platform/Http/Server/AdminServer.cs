@@ -101,7 +101,7 @@ public sealed class AdminServer : IAsyncDisposable
         {
             throw new IOException(
                 $"{taken.Message.TrimEnd('.')}: stop the process that uses it, or set another address "
-                + "(--server.http.listen-addr)", taken);
+                + "(--server.http.listen-addr), also in any URL of the configuration that leads here", taken);
         }
     }
 
