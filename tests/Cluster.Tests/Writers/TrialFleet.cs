@@ -89,9 +89,17 @@ internal sealed class TrialFleet : IAsyncDisposable
         while (Hosts.Count < hosts) Hosts.Add(await AddGuestAsync($"h{Hosts.Count}"));
     }
 
-    /// <summary>Starts all as a user does, by the commands that the first writer prints, and waits for a line of each
-    /// host.</summary>
+    /// <summary>Starts all, and waits for one cluster and a line of each host.</summary>
     public async Task StartAsync(int writers, int hosts)
+    {
+        await JoinAsync(writers, hosts);
+        await UnitedAsync(Writers);
+        await Lines.FlowAsync(Hosts);
+        Say("lines flow");
+    }
+
+    /// <summary>Starts all as a user does, by the commands that the first writer prints.</summary>
+    public async Task JoinAsync(int writers, int hosts)
     {
         await GrowAsync(writers, hosts);
         await Writers[0].StartAsync("cluster", "create");
@@ -100,9 +108,6 @@ internal sealed class TrialFleet : IAsyncDisposable
         HostToken = tokens[0];
         await Task.WhenAll(Writers.Skip(1).Select(writer => writer.JoinAsync(tokens[1]))
             .Concat(Hosts.Select(host => host.JoinAsync(HostToken))));
-        await UnitedAsync(Writers);
-        await Lines.FlowAsync(Hosts);
-        Say("lines flow");
     }
 
     /// <summary>Waits until these writers, and no others, are one cluster.</summary>

@@ -79,6 +79,10 @@ internal sealed class DecisionSync(
         while (journal.Trouble is null && !await cluster.FlushAsync()) cancel.ThrowIfCancellationRequested();
         if (start != FirstStart.Done) side.Store(stored => stored.FirstStart = FirstStart.Done);
         _ready.TrySetResult();
+
+        // Gossip needs the actor port. Without that, the others and their hosts would never learn of a new writer.
+        var own = decisions.Find($"writer/{member.Id}");
+        if (start != FirstStart.Done && own is not null) await PublishAsync([own]).WaitAsync(cancel);
     }
 
     /// <summary>Makes sure that the next start finds the decisions, unless the database is down.</summary>

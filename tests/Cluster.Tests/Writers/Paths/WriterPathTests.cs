@@ -12,6 +12,25 @@ public sealed class WriterPathTests(ITestOutputHelper output)
     public Task Broken_paths_to_writers_are_named_and_the_verdicts_come_true() => Task.WhenAll(
         TrialFleet.TryAsync(output, BlockSpareAsync), TrialFleet.TryAsync(output, SplitAsync));
 
+    [Fact]
+    public Task Hosts_fail_over_to_a_new_writer_whose_actor_port_was_never_open() =>
+        TrialFleet.TryAsync(output, JoinWithoutActorPortAsync);
+
+    private static async Task JoinWithoutActorPortAsync(TrialFleet fleet)
+    {
+        await fleet.GrowAsync(writers: 2, hosts: 1);
+        foreach (var writer in fleet.Writers) await writer.Machine.DropAsync("tcp dport 12348");
+        await fleet.JoinAsync(writers: 2, hosts: 1);
+        var first = fleet.Writers[0];
+        await fleet.Lines.FlowAsync(fleet.Hosts);
+
+        await first.ChecksAsync(0);
+        await first.StopAsync();
+
+        await fleet.Lines.FlowAsync(fleet.Hosts);
+        await fleet.Lines.ArrivedOnceAsync();
+    }
+
     private static async Task BlockSpareAsync(TrialFleet fleet)
     {
         await fleet.GrowAsync(writers: 2, hosts: 1);
