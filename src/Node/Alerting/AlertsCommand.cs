@@ -151,7 +151,7 @@ internal static class AlertsCommand
         else if (answer is { IsConfigured: true, Role: not "host" })
             screen.WriteWrapped("No alert is firing or pending.");
         else if (answer.Unchecked is not null && (answer.Role == "standalone" || answer.Evaluator.Length > 0))
-            screen.WriteWrapped(DescribeAllClear(answer));
+            screen.WriteWrapped(DescribeAllClear(answer, screen));
         if (isUnconfigured && !IsPiped(screen) && answer.Alerts.Count == 0)
             screen.WriteWrapped($"No notifications are sent. {SetupHint}");
         NewErrorText.Print(answer, screen);
@@ -180,13 +180,15 @@ internal static class AlertsCommand
             + $"{string.Join(", ", names)}. Alerts that rest on them do not resolve.", Tone.Warning);
     }
 
-    private static string DescribeAllClear(AlertsAnswer answer) => answer switch
+    /// <summary>A failure becomes a finding only after a delay, so this must not say that nothing is failing.</summary>
+    private static string DescribeAllClear(AlertsAnswer answer, Screen screen)
     {
-        { ChecksContainers: not false } =>
-            "The host checks have found no full disk, lack of memory or failing container.",
-        { ChecksWorkloads: true } => "The host checks have found no full disk, lack of memory or failing workload.",
-        _ => "The host checks have found no full disk or lack of memory.",
-    };
+        if (answer.ChecksContainers == false && answer.ChecksWorkloads != true)
+            return "The host checks have found no full disk or lack of memory.";
+        var services = answer.ChecksContainers == false ? "workloads" : "containers";
+        return $"The host checks have no finding about disks, memory or {services}. "
+            + $"{screen.Suggest("weir services")} also shows trouble that has not lasted long enough.";
+    }
 
     /// <summary>A terminal gets a block for each alert, because labels and summaries fit no table.</summary>
     private static void PrintAlerts(IReadOnlyList<AlertView> alerts, AdminClient client)

@@ -66,6 +66,7 @@ public sealed class ReadingTests : SinkTrial
 
         await ShowCurrentErrorAsync();
         await ShowLocalTimesAsync();
+        await CorrectErrorFilterAsync();
         await ShowHistogramAsync();
         await ShowUsageAsync();
         await ShowLiveRowsAsync("logs?filter=service%3Dcart&follow=on", ".found .row");
@@ -96,6 +97,15 @@ public sealed class ReadingTests : SinkTrial
         await Expect(_page.Locator(".kind h3 small")).ToContainTextAsync([exact, exact]);
         await _page.GetByText("All errors").ClickAsync();
         await Expect(_page.Locator(".summary")).ToContainTextAsync(new Regex(@"line is from [\d-]+ \d\d:\d\d,"));
+    }
+
+    private async Task CorrectErrorFilterAsync()
+    {
+        await _page.GotoAsync($"{_client.BaseAddress}#/logs/errors?filter=service%3Dproxyy");
+
+        await _page.Locator(".advice button").ClickAsync();
+
+        await Expect(_page.GetByLabel("Kinds of errors").Locator("li")).ToContainTextAsync(["no database"]);
     }
 
     private async Task ShowHistogramAsync()

@@ -160,7 +160,8 @@ function Hosts({ answer: { unchecked, unchecked_count: total, role, ...answer },
     <section class="hosts" ref=${section}><h2>Hosts${answer.checks_workloads && ' and workloads'}</h2>
       ${findings.length > 0 && html`<${AlertTable} label="Host findings" alerts=${findings} columns=${columns} />`}
       ${role !== 'host' && findings.length === 0 && html`<p class="why">
-        No findings about disks, memory, ${answer.checks_workloads ? 'workloads' : 'containers'} or probes.</p>`}
+        No findings about disks, memory, ${answer.checks_workloads ? 'workloads' : 'containers'} or probes.
+        ${' '}<a href=${href('services')}>Services</a> also shows trouble that has not lasted long enough.</p>`}
       ${answer.notes_on_findings.map((/** @type {string} */ note) => html`
         <p class="why" key=${note}><${Prose} text=${note} /></p>`)}
       ${unchecked.length > 0 && html`

@@ -5,6 +5,7 @@ import { Empty, Failure, Prose, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { usePrefixes } from '../scopes.js';
 import { errorsPathOf, linkToKind, wantedErrorsOf } from './errors-model.js';
+import { Advice, useAdvice } from './logs-advice.js';
 import { useVocabulary } from './logs-filter.js';
 import { parametersOf } from './logs-model.js';
 import { LogsTabs } from './logs-tabs.js';
@@ -67,6 +68,7 @@ export function Errors({ query }) {
   const { data, failure } = useOnce(errorsPathOf({ ...wanted, limit, turn }));
   const silenced = data?.errors.filter(kind => kind.silence) ?? [];
   const partial = data && partialOf(data.basis);
+  const advice = useAdvice(wanted, { lines: [], isBusy: data?.kinds !== 0 });
   /** @param {Record<string, string>} change */
   const go = change => {
     const all = (change.since ?? wanted.since) ? '' : 'on';
@@ -85,6 +87,7 @@ export function Errors({ query }) {
       </div>
       ${data?.kinds === 0 && html`
         <${Empty} title=${partial ? 'No errors on the nodes that answered' : 'No errors found'}>
+          <${Advice} advice=${advice} query=${query} go=${go} />
           Entries with the level error, critical or fatal are grouped here.<//>`}
       <${Kinds} label="Kinds of errors" kinds=${data?.errors.filter(kind => !kind.silence) ?? []} query=${query} />
       ${silenced.length > 0 && html`

@@ -11,7 +11,7 @@ import { parametersOf } from './logs-model.js';
 
 /**
  * @param {import('./logs-model.js').Wanted} typed
- * @param {import('./logs-model.js').Held} found
+ * @param {Pick<import('./logs-model.js').Held, 'lines' | 'isBusy'>} found
  * @param {string} [within] the terms that the typed filter narrows
  * @returns {FilterAdvice | null}
  */
