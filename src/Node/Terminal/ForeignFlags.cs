@@ -12,7 +12,7 @@ internal static class ForeignFlags
     [
         ("server.", "use --server.http.listen-addr for the address, and the `http` block for TLS and credentials"),
         ("check-syntax", "`weir validate FILE` checks a file without running it"),
-        ("inspect", "X-ray in the web UI shows each stage, and `weir run --dry-run FILE` prints what would be pushed"),
+        ("inspect", "`weir run --dry-run FILE` prints what would be pushed, and X-ray in the web UI shows each stage"),
         ("client.", "set it under `clients` in the Promtail configuration, or in the `endpoint` of `loki.write`"),
     ];
 

@@ -59,7 +59,7 @@ public sealed class MissingExporterTests
         """, BlockIn(Refuse("snmp")));
 
     private static string Refuse(string exporter) =>
-        string.Join('\n', Read($"{Exporter}{exporter} \"default\" {{ }}").Errors);
+        string.Join('\n', Read($"{Exporter}{exporter} \"default\" {{ }}\n{Destination}").Errors);
 
     private static string BlockIn(string refusal) => string.Join('\n', refusal.Split('\n')
         .SkipWhile(line => !line.StartsWith("hint: ", StringComparison.Ordinal)).Skip(1)
