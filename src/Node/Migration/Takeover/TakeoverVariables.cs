@@ -1,3 +1,4 @@
+using Weir.Node.Platform;
 using Weir.Node.Platform.LocalService;
 using Weir.Routing.Foundation.Faults;
 
@@ -7,8 +8,6 @@ namespace Weir.Node.Migration.Takeover;
 /// notifications qualify, because the others can be credentials, or change what the unit collects and sends.</summary>
 internal static class TakeoverVariables
 {
-    private const string Prefix = "WEIR_NOTIFY_";
-
     /// <param name="file">The text of the packaged file.</param>
     /// <param name="own">The variables that the unit has.</param>
     /// <param name="isPackagedInUse">Whether <c>weir.service</c> uses the file, in which case nothing is
@@ -27,5 +26,6 @@ internal static class TakeoverVariables
     public static string ReadPackagedFile() => File.Exists(Installation.PackagedEnvironmentFile)
         ? File.ReadAllText(Installation.PackagedEnvironmentFile) : "";
 
-    private static bool IsForNotifications(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
+    private static bool IsForNotifications(string name) =>
+        name is WeirVariables.NotifyUrl or WeirVariables.NotifyType or WeirVariables.NotifyOn;
 }

@@ -104,12 +104,13 @@ public sealed record OAuth2Options : IValidated
     /// <summary>Token request parameters whose names may be repeated.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> RepeatedParameters { get; init; } = [];
 
+    internal bool HasSecret => ClientSecret is { IsEmpty: false } || ClientSecretFile.Length > 0;
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
         if (ClientId.Length == 0 && ClientIdFile.Length == 0) problems.Add("client_id", "it must not be empty");
-        if (ClientSecret is null or { IsEmpty: true } && ClientSecretFile.Length == 0)
-            problems.Warn("client_secret", "it is empty", "set client_secret or client_secret_file");
+        if (!HasSecret) problems.Warn("client_secret", "it is empty", "set client_secret or client_secret_file");
         if (ClientSecret is { IsEmpty: false } && ClientSecretFile.Length > 0)
             problems.Add("client_secret_file", "client_secret and client_secret_file are mutually exclusive");
         if (!HttpAddress.TryParse(TokenUrl, out _, out var problem)) problems.Add("token_url", problem);

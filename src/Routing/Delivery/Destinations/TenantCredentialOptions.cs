@@ -56,6 +56,8 @@ public sealed record TenantCredentialOptions : IValidated
     {
         var plain = new HttpClientOptions();
         (ApplyTo(plain) with { HttpHeaders = plain.HttpHeaders }).Validate(problems);
+        // An endpoint gets only a warning for this, because Alloy runs with it. Alloy has no tenant blocks.
+        if (OAuth2 is { HasSecret: false }) problems.Add("oauth2", "client_secret or client_secret_file is required");
         foreach (var name in Headers.Keys)
         {
             // An invalid name is not quoted: it is often a name and its secret value.
