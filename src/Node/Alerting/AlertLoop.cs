@@ -62,8 +62,8 @@ internal sealed class AlertLoop(
     AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication,
     HostCoverage hosts, ReceiverPaths paths, SilenceBackup? backup, CopyAlerts? copies)
 {
-    /// <summary>The limit for count reports that wait for the next round. Senders repeat the reports that do not
-    /// fit.</summary>
+    /// <summary>The size limit for count reports that are queued for the next evaluation. Senders repeat the reports
+    /// that do not fit.</summary>
     private const int InboxBytesMax = 64 << 20;
 
     /// <summary>A new evaluator waits this long for a newer state from the other writers.</summary>
@@ -95,7 +95,8 @@ internal sealed class AlertLoop(
         if (state.IsEvaluating)
         {
             var problems = await PollProblemsAsync(settings);
-            // Reading the members describes this node, which must not happen during the evaluation.
+            // Read the members before the evaluation. Reading them calls back into alerting for this node's state,
+            // which must not happen during the evaluation.
             var members = node.Cluster.Members;
             var input = new RoundInput(reports, problems, () => ReadRoster(members))
             {
@@ -113,7 +114,8 @@ internal sealed class AlertLoop(
         return [.. output.Faults, .. _notifier?.Faults ?? [], .. CompareWriters(settings)];
     }
 
-    /// <summary>A standalone node counts only its own lines, and a host that is cut off counts none.</summary>
+    /// <summary>Returns the nodes whose counts are evaluated. A writer uses the whole fleet, a standalone node only
+    /// itself, and a host none.</summary>
     private Roster ReadRoster(Members members)
     {
         if (node.IsWriter) return Roster.Read(members);
@@ -143,7 +145,8 @@ internal sealed class AlertLoop(
     private static TimeSpan GetProblemInterval(AlertSettings settings) =>
         new(Math.Clamp(settings.Options.ProblemsFor.Ticks / 4, RestMin.Ticks, RestMax.Ticks));
 
-    /// <summary>The singleton evaluates even without settings, to withdraw earlier rules from the hosts.</summary>
+    /// <summary>Starts or stops evaluating on this node when its role changes. The writer with the cluster singleton
+    /// evaluates even without settings, to withdraw earlier rules from the hosts.</summary>
     private async Task FollowRoleAsync(AlertSettings settings)
     {
         var isElected = node.HasSingleton?.Invoke()

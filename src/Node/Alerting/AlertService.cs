@@ -18,7 +18,8 @@ internal sealed class AlertService : IAsyncDisposable
     private const string Id = "alerts";
     private const long RereadEveryMs = 9000;
 
-    /// <summary>The minimum time between rounds, so that the reports of many hosts are handled in one round.</summary>
+    /// <summary>The minimum time between two evaluations, so that the reports of many hosts are handled
+    /// together.</summary>
     private static readonly TimeSpan RoundGapMin = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The lag from which a source counts as behind. A source is reviewed every 10 s, so such a lag means that
@@ -59,7 +60,7 @@ internal sealed class AlertService : IAsyncDisposable
         {
             _backup = new SilenceBackup(new StateFile(Path.Combine(node.ClusterFolder, "silences"), node.Time), State);
             _backup.Restore();
-            _backup.Save(); // the spool can have silences that the backup lacks
+            _backup.Save(); // the state file in the spool folder can have silences that the backup lacks
         }
 
         if (node.Copies is not null)
@@ -108,7 +109,7 @@ internal sealed class AlertService : IAsyncDisposable
     {
         lock (_configuring)
         {
-            // The graph removes the block at the stop, while the last lines are still counted.
+            // Ignore the removal of the block during shutdown, because the last lines are still being counted.
             if (_stop.IsCancellationRequested || (_isPinned && !pins)) return;
             (_block, _isPinned) = (block, pins);
         }
@@ -156,7 +157,8 @@ internal sealed class AlertService : IAsyncDisposable
                 ? _block with { Rules = [], RuleFiles = [], TenantRules = "" } : _block;
             var counters = State.Configure(new AlertSettings(block, Environment.GetEnvironmentVariable, Settings));
             _readAt = Context.Now;
-            // A node outside a fleet orders its own counters directly, so that it counts from its first line.
+            // A node outside a fleet has no evaluator to send it the counters. It installs them itself, so that it
+            // counts from its first line.
             if (!Context.IsHost && !Context.IsWriter)
                 _reporter.Follow(Context.Cluster.Self.Id, new CountOrder { Counters = counters });
         }

@@ -18,7 +18,8 @@ internal sealed class AlertingFeature(Func<AlertService?> getService) : Feature
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
         [new AlertRoutes(getService), new RuleRoutes(getService)];
 
-    /// <summary>The block is part of the graph, so that a URL can come from another component.</summary>
+    /// <summary>The component for the <c>alerting</c> block. It is part of the component graph, so that a receiver's
+    /// URL can come from another component.</summary>
     private sealed class AlertingSetting(IComponentHost host, AlertService? service, AdminAccess access)
         : Component<AlertingOptions>(host)
     {

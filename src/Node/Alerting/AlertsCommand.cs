@@ -77,10 +77,11 @@ internal static class AlertsCommand
         AdminClient client, string[] arguments, string options, CancellationToken cancel)
     {
         var answer = await client.GetAsync<AlertsAnswer>(AlertRoutes.Path, cancel);
-        // A container's default host name looks like the id of an error.
+        // An argument is an error id only if no alert has it as a label value. A container's default host name looks
+        // like an error id.
         bool IsError(string name) => ErrorKindId.TryParse(name, out _) && FindLabel(answer, name) is null;
         arguments = [.. arguments.Select(name => IsError(name) ? $"{ErrorKindId.Field}={name}" : name)];
-        // A mistyped name, or that of a node, would silence nothing.
+        // Reject an argument that names no rule or problem, such as a typo or a node's name. It would silence nothing.
         foreach (var name in arguments.Where(argument => !argument.Contains('=')))
         {
             var known = answer.Alerts.Select(alert => alert.Name).Concat(FaultCatalogue.All.Select(kind => kind.Code))
@@ -104,7 +105,8 @@ internal static class AlertsCommand
         var command = client.Screen.Suggest("weir alerts");
         var unsilence = command.With("unsilence", made.Id); // scripts read the id as the last word
         client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: {unsilence.Line}");
-        // such a silence also folds a known error that has no alert
+        // Do not warn about a silence for an error kind. It is useful even without an alert, because it collapses the
+        // error in the list of errors.
         if (made.Matchers.ContainsKey("error_kind")) return ExitCodes.Done;
         var matchable = answer.Alerts.Concat(answer.History.Where(alert => alert.State == "event"));
         var hasMatch = matchable.Any(alert => made.Matchers.All(matcher =>
@@ -180,7 +182,8 @@ internal static class AlertsCommand
             + $"{string.Join(", ", names)}. Alerts that rest on them do not resolve.", Tone.Warning);
     }
 
-    /// <summary>A failure becomes a finding only after a delay, so this must not say that nothing is failing.</summary>
+    /// <summary>Returns the text for a node without findings. A failure becomes a finding only after a delay, so the
+    /// text must not claim that nothing is failing.</summary>
     private static string DescribeAllClear(AlertsAnswer answer, Screen screen)
     {
         if (answer.ChecksContainers == false && answer.ChecksWorkloads != true)
@@ -190,7 +193,8 @@ internal static class AlertsCommand
             + $"{screen.Suggest("weir services")} also shows trouble that has not lasted long enough.";
     }
 
-    /// <summary>A terminal gets a block for each alert, because labels and summaries fit no table.</summary>
+    /// <summary>Prints a table if the output is piped. A terminal gets a block for each alert, because labels and
+    /// summaries are too wide for a table.</summary>
     private static void PrintAlerts(IReadOnlyList<AlertView> alerts, AdminClient client)
     {
         var screen = client.Screen;
@@ -256,8 +260,8 @@ internal static class AlertsCommand
         if (more > 0) screen.WriteWrapped($"Not checked: {more} more. See {screen.Suggest("weir alerts --json")}.");
     }
 
-    /// <summary>Piped output keeps all labels, including the default tenant, because scripts may search for
-    /// them.</summary>
+    /// <summary>Whether the output is not a terminal. Piped output keeps all labels, including the default tenant,
+    /// because scripts may search for them.</summary>
     private static bool IsPiped(Screen screen) => screen.Width is null;
 
     private static string FormatMatchers(SilenceView silence) => Format(silence.Matchers.Where(matcher =>

@@ -17,7 +17,8 @@ internal sealed class HostCoverage
     /// <summary>The component id under which the faults of the platforms are shown.</summary>
     public const string Id = "workloads";
 
-    /// <summary>A writer judges once a second, and every 11 s with 5,000 hosts.</summary>
+    /// <summary>The pause between two judgements of the host reports on a writer: a fixed part, plus a part for each
+    /// node. That is about 1 s in a small fleet, and 11 s with 5,000 hosts.</summary>
     private const long PauseMsMin = 900, PauseMsPerNode = 2;
 
     private readonly AlertContext _node;
@@ -117,7 +118,8 @@ internal sealed class HostCoverage
         var faults = Platforms.SelectMany(platform => platform.ListFaults()).ToList();
         if (faults.Count + before.Count > 0) _health.Report(faults, "");
         if (!Health.Faults.SequenceEqual(before)) _node.Cluster.Presence.Changed();
-        // In a fleet, the report travels with the node's next state, and writers have rounds of their own.
+        // Wake the evaluation only outside a fleet. In a fleet, the report is sent with the node's next state, and
+        // writers evaluate regularly.
         if (!_node.IsHost && !_node.IsWriter) _state.Wake.Set();
     }
 }

@@ -20,10 +20,12 @@ internal sealed class OwnCertificates(TimeProvider time)
 
     private readonly Lock _gate = new();
 
-    /// <summary>The results by component id. Each pass replaces the whole dictionary.</summary>
+    /// <summary>The results of the certificate checks, by component id. Each pass over the files replaces the whole
+    /// dictionary.</summary>
     private volatile Dictionary<string, Reading> _readings = [];
 
-    /// <summary>The latest pass over the files. Nothing in a node waits for it, because a mount can hang.</summary>
+    /// <summary>The task that last read the certificate files. The node never waits for it, because a mount can
+    /// hang.</summary>
     public Task Pass { get; private set; } = Task.CompletedTask;
 
     /// <summary>Adds the notes of the last finished pass, and starts another if one is due.</summary>
@@ -99,7 +101,7 @@ internal sealed class OwnCertificates(TimeProvider time)
         catch (Exception unusable)
             when (unusable is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            return null; // the component reports that itself
+            return null; // the component itself reports an unusable certificate
         }
         finally
         {

@@ -27,7 +27,7 @@ internal sealed class PodErrors(
             var readings = watcher.Report.Clusters.SelectMany(cluster => cluster.Readings);
             foreach (var reading in readings.Where(reading => reading.LastAt > 0 && reading.Workload is not null))
             {
-                // The failure of a new pod has a different start time, and therefore waits for its own error.
+                // The key includes the start of the failure, so that a new failure waits for its own error line.
                 var key = $"{watcher.Id}/{reading.Check}/{reading.Project}/{reading.Subject}/{reading.FirstAt}";
                 var search = before.GetValueOrDefault(key);
                 if (search is null || (search.CrashedAt != reading.LastAt && search.Trace.IsCompleted))
@@ -53,7 +53,7 @@ internal sealed class PodErrors(
         }
         catch (Exception failure) when (failure is OperationCanceledException or InvalidProtocolBufferException)
         {
-            return null; // the finding matters more than its error
+            return null; // report the finding without an error line
         }
     }
 

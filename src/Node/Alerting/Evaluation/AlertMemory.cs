@@ -8,8 +8,8 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <summary>How soon a change has to be saved.</summary>
 internal enum Urgency : byte { None, Soon, Now }
 
-/// <summary>The alerts, silences and counts that survive a restart. Only their owner and its
-/// <see cref="Evaluator"/> have a reference to it.</summary>
+/// <summary>The alerts, silences and counts that survive a restart. <see cref="AlertState"/> owns it, and shares it
+/// with its <see cref="Evaluator"/>.</summary>
 internal sealed class AlertMemory
 {
     /// <param name="snapshot">The memory takes ownership of the snapshot, and modifies it.</param>
@@ -37,7 +37,7 @@ internal sealed class AlertMemory
     public long SavedAt => Snapshot.SavedAt - Snapshot.SavedAheadMs;
 
     /// <inheritdoc cref="LogDestinations.DefaultTenant"/>
-    /// <summary>The default tenant as of the last round. It is not saved.</summary>
+    /// <summary>The tenant of lines that name none, as of the last evaluation. It is not saved.</summary>
     public string DefaultTenant { get; set; } = "";
 
     /// <summary>Whether some lines explicitly name the tenant <c>fake</c>, which makes it a real tenant. It is not

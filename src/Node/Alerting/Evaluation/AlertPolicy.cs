@@ -24,13 +24,16 @@ internal sealed record Condition(string Key, Action<AlertRecord> Label)
 internal sealed record AlertPolicy(
     string Rule, string Name, string Tenant, TimeSpan For, TimeSpan KeepFiringFor, IEnumerable<string> CommonLabels)
 {
-    /// <summary>False while the conditions may be due to missing history.</summary>
+    /// <summary>Whether new alerts may fire. False while a condition may hold merely because the rule has not yet
+    /// observed a whole window.</summary>
     public bool MayFire { get; init; } = true;
 
-    /// <summary>True while the conditions may be due to counts that have just gone missing.</summary>
+    /// <summary>Whether firing is postponed, because a node's counts have just gone missing and may be the cause of a
+    /// condition.</summary>
     public bool IsDelayed { get; init; }
 
-    /// <summary>True while an alert's condition may have vanished because of missing data.</summary>
+    /// <summary>Tests whether an alert must not resolve yet, because its condition may have ended only for lack of
+    /// data.</summary>
     public Func<AlertRecord, bool> IsHeld { get; init; } = _ => false;
 
     /// <summary>Whether a held alert's condition holds again only because the missing data has returned. Otherwise, it

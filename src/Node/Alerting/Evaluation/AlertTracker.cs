@@ -24,7 +24,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
 
     public static string GetKey(string rule, string tenant, string condition) => $"{rule}/{tenant}/{condition}";
 
-    /// <summary>Returns the rule's alerts as they were at the start of the round.</summary>
+    /// <summary>Returns the rule's alerts that were active when this tracker was created.</summary>
     public IEnumerable<AlertRecord> Find(string rule) => _byRule[rule];
 
     /// <summary>Whether an alert with this key has fired, and was active at some time between start and end.</summary>
@@ -89,7 +89,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
             || receivers.Any(receiver => alert.Owed.Contains(receiver.Name))).ToList();
         while (kept.Count > AlertLimits.QueuedMax)
         {
-            // The noisiest rule of the noisiest tenant loses its oldest alerts, so that it displaces no others.
+            // Drop the older half of the alerts of the noisiest rule in the noisiest tenant, so that they do not
+            // displace those of other rules.
             var largest = kept.GroupBy(alert => alert.Tenant).MaxBy(tenant => tenant.Count())!
                 .GroupBy(alert => alert.Rule).MaxBy(rule => rule.Count())!;
             var dropped = largest.Take((largest.Count() + 1) / 2).ToHashSet(ReferenceEqualityComparer.Instance);
@@ -100,7 +101,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         Incidents.Retain(memory.Snapshot, resolved, kept, now);
     }
 
-    /// <summary>Routing trusts the name and the tenant, so no label from a line can replace them.</summary>
+    /// <summary>Replaces the alert's labels with those of the condition. The <c>alertname</c> and <c>tenant</c> labels
+    /// are set last, because routing trusts them and a label from a log line must not override them.</summary>
     public static void SetLabels(AlertRecord alert, Condition condition)
     {
         alert.Labels.Clear();
@@ -128,7 +130,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
     private static string GetKey(AlertPolicy policy, Condition condition) =>
         GetKey(policy.Rule, policy.Tenant, condition.Key);
 
-    /// <returns>When the known counts stopped meeting the alert's condition.</returns>
+    /// <returns>When the alert's condition stopped holding; <c>long.MaxValue</c> if it still holds.</returns>
     private static long GetEnd(AlertRecord alert) => alert.HeldAt > 0 ? alert.HeldAt
         : alert.ResolvedAt > 0 ? alert.ResolvedAt : long.MaxValue;
 
@@ -181,7 +183,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         };
     }
 
-    /// <returns>The alert, or its successor.</returns>
+    /// <returns>The updated alert, or the new record that supersedes it after a recurrence or a change of
+    /// severity.</returns>
     private AlertRecord Refresh(AlertPolicy policy, Condition condition, AlertRecord alert)
     {
         var isOver = alert.HeldAt > 0 && now - alert.HeldAt >= policy.KeepFiringFor.TotalMilliseconds;
@@ -199,7 +202,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         if (alert.FiredAt == 0 && condition.Since > 0) alert.ActiveAt = Math.Min(alert.ActiveAt, condition.Since);
         var described = new AlertRecord { Name = alert.Name, Tenant = alert.Tenant };
         SetLabels(described, condition);
-        // A lower severity is a partial recovery, which missing counts must not cause either.
+        // Keep the severity while counts are missing. A lower severity would report a partial recovery that may not be
+        // real.
         if (alert.FiredAt > 0 && RankSeverity(described) < RankSeverity(alert) && policy.IsHeld(alert))
         {
             described.Labels[SeverityLabel] = GetSeverity(alert);
@@ -245,7 +249,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         memory.NoteChange(alert.FiredAt > 0 ? Urgency.Now : Urgency.Soon);
         if (alert.FiredAt == 0) return;
         var wanting = ListWanting(alert);
-        // The resolution is owed to receivers that know only a predecessor, and to those that missed the alert.
+        // Queue the resolution for the receivers that know this alert or one that it superseded, and for those that
+        // match it but were never notified.
         alert.Notified.Add(alert.Owed.Except(wanting).Except(alert.Notified).ToList());
         alert.Owed.Clear();
         alert.Owed.Add(wanting.Union(alert.Notified));

@@ -19,7 +19,8 @@ internal sealed record EvaluationRound(RuleSet Rules, LogDestinations Destinatio
 /// for one term of the evaluator.</summary>
 internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateCounts late, NewErrors errors)
 {
-    /// <summary>A smaller difference between two clocks can be the time that a message has travelled.</summary>
+    /// <summary>A smaller difference between two clocks is ignored, because it can be the transit time of the
+    /// message.</summary>
     private const long SkewMsMin = 5000;
 
     /// <summary>A report is on time if its age exceeds the interval between reports by at most this much.</summary>
@@ -46,7 +47,8 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
             }
             else if (!_hasStarted)
             {
-                // Nothing was observed during a downtime. A short one must not postpone a daily rule by a day.
+                // Postpone the counter's readiness by the evaluator's downtime, up to one window, because nothing was
+                // observed then. A short downtime thus does not postpone a daily rule by a day.
                 var downtime = round.Now - memory.SavedAt;
                 record.ReadyAt = Math.Max(record.ReadyAt, round.Now + Math.Min(counter.WindowMs, downtime));
             }
@@ -154,6 +156,6 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
     }
 
     /// <param name="SkewMs">How far the evaluator's clock is ahead of the node's.</param>
-    /// <param name="IsLate">The counts have waited on the node, so past windows may have lacked them.</param>
+    /// <param name="IsLate">The node has reported the counts late, so past evaluations may have lacked them.</param>
     private readonly record struct Arrival(CountingNode Node, string Name, long SkewMs, bool IsLate, long Now);
 }

@@ -2,11 +2,12 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>The part of a message that concerns one alert series. The records are the live ones, not copies, so only
-/// the schedule may read them.</summary>
+/// <summary>The part of a notification that concerns one alert key. The records are the live ones, not copies, so only
+/// <see cref="NotificationSchedule"/> may read them.</summary>
 /// <param name="Head">The alert that the receiver is notified of.</param>
 /// <param name="IsFiring">True also for an alert that has ended, if its firing was never announced.</param>
-/// <param name="Earlier">The head's predecessors, which need no notification of their own after this message.</param>
+/// <param name="Earlier">Older alerts with the same key as <paramref name="Head"/>. They need no notification of their
+/// own after this message.</param>
 internal sealed record SeriesUpdate(AlertRecord Head, bool IsFiring, List<AlertRecord> Earlier)
 {
     /// <summary>The copies that are sent, beginning with the copy of the head.</summary>

@@ -12,13 +12,14 @@ namespace Weir.Node.Alerting.Evaluation;
 /// each receiver, and never resolves.</summary>
 internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 {
-    /// <summary>A summary is sent once no new kind has arrived for <c>QuietMs</c>, which is longer than a multi-line
-    /// entry stays open, and at the latest after <c>GatherMsMax</c>.</summary>
+    /// <summary>The summary of withheld errors is sent once no new kind has arrived for <c>QuietMs</c>, and at the
+    /// latest after <c>GatherMsMax</c>. <c>QuietMs</c> is longer than a multi-line entry stays open.</summary>
     private const long QuietMs = 7000, GatherMsMax = 60_000;
 
     private const long HourMs = TimeSpan.MillisecondsPerHour;
 
-    /// <summary>A link searches from this long before the event, because a line can be read late.</summary>
+    /// <summary>An event's link to the web UI searches from this long before the event, because a line can be read
+    /// late.</summary>
     private const long LookBackMs = TimeSpan.MillisecondsPerDay;
 
     /// <summary>The limit on former service names in one summary. A workload has a former name for each of its
@@ -29,7 +30,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 
     private long Now => round.Now + _state.ClockOffsetMs;
 
-    /// <summary>Whether a summary will be due within a minute.</summary>
+    /// <summary>Whether a summary of withheld errors will be due within a minute.</summary>
     public static bool IsGathering(KindState? state) =>
         state?.Budgets.Values.Any(budget => budget.Withheld > 0 && budget.SummaryAt == 0) == true;
 
@@ -66,7 +67,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         // that follows.
         var hasTrace = details?.Identity.HasTrace == true;
         var sentAt = hasTrace ? budget.TraceSentAt : budget.SentAt;
-        // Likewise, the kinds of known families must leave room for a new family.
+        // Errors that start a new family also have their own budget, so that variations of known errors cannot crowd
+        // them out.
         var familySentAt = hasTrace ? budget.TraceFamilySentAt : budget.FamilySentAt;
         if ((isNewFamily ? familySentAt : sentAt).Count >= AlertLimits.EventsPerHourMax)
         {
@@ -92,7 +94,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         Queue(alert);
     }
 
-    /// <summary>Announces the kinds beyond the limit of each service, at most once an hour.</summary>
+    /// <summary>Queues one summary event for each service that has exceeded its hourly limit of new errors, at most
+    /// once an hour.</summary>
     /// <param name="rules">The rules, by their key in <see cref="KindState.Rules"/>.</param>
     public void Summarize(IReadOnlyDictionary<string, AlertRule> rules)
     {
@@ -132,7 +135,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
             || alert.Owed.Any(names.Contains)).ToList();
         while (kept.Count > AlertLimits.EventsQueuedMax)
         {
-            // The noisiest service of the noisiest tenant loses its oldest events, so that it displaces no others.
+            // Drop the older half of the events of the noisiest service in the noisiest tenant, so that they do not
+            // displace those of other services.
             var largest = kept.GroupBy(alert => alert.Tenant).MaxBy(tenant => tenant.Count())!
                 .GroupBy(alert => alert.Filter).MaxBy(service => service.Count())!;
             var dropped = largest.Take((largest.Count() + 1) / 2).ToHashSet(ReferenceEqualityComparer.Instance);
@@ -253,7 +257,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         return alert;
     }
 
-    /// <summary>A receiver with an invalid URL or type gets the event once it has been corrected.</summary>
+    /// <summary>Queues an event for its receivers. A receiver with an invalid URL or type gets the event once its
+    /// configuration has been corrected.</summary>
     private void Queue(AlertRecord alert)
     {
         alert.Owed.Add(round.Settings.Receivers.Where(receiver => receiver.Accepts(alert))

@@ -6,9 +6,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>What has happened since the last round.</summary>
-/// <param name="Problems">Null if they were not read for this round.</param>
-/// <param name="ReadRoster">Reads the list of nodes. It is called only in some rounds.</param>
+/// <summary>The reports and problems that have arrived since the last evaluation.</summary>
+/// <param name="Problems">The problems of <c>weir status</c>. Null if they were not read for this evaluation.</param>
+/// <param name="ReadRoster">Reads the list of nodes. It is called only when their status is due for a review.</param>
 internal sealed record RoundInput(
     IReadOnlyList<(Member Sender, CountReport Report)> Reports, IEnumerable<Problem>? Problems,
     Func<Roster> ReadRoster)
@@ -17,7 +17,8 @@ internal sealed record RoundInput(
     public IReadOnlyList<AlertRecord> Abandoned { get; init; } = [];
 }
 
-/// <param name="Orders">To be sent after the state has been saved.</param>
+/// <param name="Orders">The instructions about counting for each node, to be sent after the state has been
+/// saved.</param>
 internal sealed record RoundOutput(List<Fault> Faults, List<(string Node, CountOrder Order)> Orders);
 
 /// <summary>One term of this node as the evaluator: a state machine without I/O, clock or lock. Counts, the states of
@@ -48,7 +49,7 @@ internal sealed class Evaluator
 
     public NotificationSchedule Schedule { get; }
 
-    /// <summary>Whether the next round has work, even if nothing is reported.</summary>
+    /// <summary>Whether the next evaluation has work to do, even if no report arrives.</summary>
     public bool IsBusy => _nodes.IsSettling || _late.IsWaiting || Schedule.IsGathering
         || ErrorEvents.IsGathering(_memory.Snapshot.Kinds);
 
@@ -96,7 +97,8 @@ internal sealed class Evaluator
     private void Adopt(IReadOnlyList<AlertRecord> abandoned, long now)
     {
         var snapshot = _memory.Snapshot;
-        // This writer resolves these alerts at the receivers itself, or has done so since the duplicate stopped.
+        // Skip the alerts that this writer has fired too. It resolves them at the receivers itself, or has recently
+        // done so.
         var own = snapshot.Active.Values.Where(alert => alert.FiredAt > 0)
             .Concat(snapshot.Resolved.Where(alert => now - alert.ResolvedAt <= CopyWatch.ShownFor.TotalMilliseconds))
             .Select(alert => alert.Key).ToHashSet();
@@ -104,7 +106,7 @@ internal sealed class Evaluator
         {
             if (alert.ResolvedAt > 0) snapshot.Resolved.Add(alert);
             else snapshot.Active[alert.Key] = alert;
-            // Otherwise a repetition would be due at once.
+            // Mark the alert as just sent, so that it is not repeated to its receivers at once.
             foreach (var receiver in alert.Notified)
                 snapshot.SentAt.TryAdd(NotificationSchedule.GetKey(receiver, alert), now);
         }

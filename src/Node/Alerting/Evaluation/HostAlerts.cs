@@ -4,8 +4,9 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Turns the readings of host checks into alerts, for one round. The hysteresis is in the alerts, so it
-/// survives the restart of any node. Only a reading, or a settled check without one, resolves an alert.</summary>
+/// <summary>Turns the readings of host checks into alerts, for one evaluation. The state for hysteresis is stored in
+/// the alerts, so it survives the restart of any node. An alert does not resolve while its node cannot measure the
+/// check.</summary>
 /// <param name="nodes">The live nodes that have sent a report, by id.</param>
 /// <param name="isExpected">Whether an unreachable node is expected to return.</param>
 internal sealed class HostAlerts(
@@ -18,10 +19,11 @@ internal sealed class HostAlerts(
     /// <c>AwayMsMax</c> if it is expected to return.</summary>
     private const long RetiredMsMax = 10 * TimeSpan.MillisecondsPerMinute, AwayMsMax = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>The readings of two nodes on one machine can be this far apart.</summary>
+    /// <summary>The maximum time between the readings of the same thing by two nodes on one machine.</summary>
     private const long SkewMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>The hysteresis of a pass-or-fail check: it must pass twice in a row.</summary>
+    /// <summary>How long a hang, health, probe or certificate alert keeps firing after its check has passed, so that it
+    /// does not flap.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(50);
 
     private readonly AlertTracker _tracker = new(memory, settings.Receivers, now);
@@ -30,9 +32,10 @@ internal sealed class HostAlerts(
     {
         var options = settings.HostChecks ?? new HostCheckOptions();
         var hasCentralStore = nodes.Values.Any(node => node.IsWriter && node.Report.IsStoreEndpoint);
-        // A host does not know the tenant that a writer gives its lines, so the two are counted apart.
+        // Compare the tenants of hosts and of writers separately, because a host does not know which tenant a writer
+        // gives its lines.
         memory.HostsHaveSeveralTenants |= HaveSeveralTenants(areWriters: false) || HaveSeveralTenants(areWriters: true);
-        // On a machine with a host and a writer, the finding is the host's.
+        // Hosts come before writers, so that the host owns a finding if both run on one machine.
         var findings = nodes.Values.OrderBy(node => node.IsWriter)
             .SelectMany(node => node.Report.Readings.Take(HostCheckKind.All.Count * HostCheckLimits.ReadingsMax)
                 .Select(reading => (reading.Check, Finding: new HostFinding(node, reading, options, now)
@@ -168,7 +171,7 @@ internal sealed class HostAlerts(
         reading.Check == HostCheck.Down && reading.Subject == alert.Labels.GetValueOrDefault("service")
         && reading.Project == alert.Labels.GetValueOrDefault("project", ""));
 
-    /// <returns>The key of the alert that stands for each resource.</returns>
+    /// <returns>The key of the alert that covers each measured object, by <see cref="HostFinding.Resource"/>.</returns>
     private Dictionary<string, string> FindOwners(HostCheckKind kind, IEnumerable<AlertRecord> active)
     {
         var ended = memory.Snapshot.Resolved

@@ -20,15 +20,15 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     private const int ClearPercentBelow = 10, CriticalPercent = 98;
     private const long CriticalFreeBytes = 5_000_000_000;
 
-    /// <summary>The link to the lines begins this long before the first incident.</summary>
+    /// <summary>The alert's link to the logs searches from this long before the first failure.</summary>
     private const long LeadMs = TimeSpan.MillisecondsPerMinute;
 
     /// <summary>A mount must hang this long before it is a finding, because a disk under load can miss one
     /// check.</summary>
     private const int HangSecondsMin = 30;
 
-    /// <summary>The share of <c>probe_for</c> that suffices. A probe's duration varies, so two probes that start a
-    /// minute apart can end slightly less than a minute apart.</summary>
+    /// <summary>A failing probe becomes a finding after this share of <c>probe_for</c>. A probe's duration varies, so
+    /// two probes that start a minute apart can end slightly less than a minute apart.</summary>
     private const double ProbeTolerance = 0.9;
 
     /// <summary>An expiring certificate is critical only when less than this share of its lifetime is left.</summary>
@@ -92,7 +92,7 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         HostCheck.UnitFailed => $"{Subject} on {node.Name} has failed: {Cut(reading.StartError)}.",
         HostCheck.UnitCrashes =>
             $"{Subject} on {node.Name} has crashed {Amount.Of(reading.Value, "time")}: {Cut(reading.StartError)}.",
-        // A node that has restarted does not know when the failure began.
+        // Omit the duration. A node that has restarted does not know when the failure began.
         HostCheck.Probe when reading.Value < Threshold =>
             $"The probe of {Subject} from {node.Name} still fails: {Cut(reading.Detail)}",
         HostCheck.Probe => $"The probe of {Subject} from {node.Name} has failed for {Duration}: {Cut(reading.Detail)}",

@@ -13,14 +13,16 @@ internal static class Incidents
     public static IEnumerable<AlertRecord> ListFired(AlertSnapshot snapshot) =>
         snapshot.Resolved.Concat(snapshot.Active.Values.Where(alert => alert.FiredAt > 0));
 
-    /// <summary>All writers derive the same id for an alert of an older release. Once stored, an id no longer depends
-    /// on the time of firing, which moves with the clock.</summary>
+    /// <summary>Gives a unique incident id to each fired alert and event that lacks one. The id is a hash of the key,
+    /// severity and firing time, so all writers derive the same id. Once stored, it no longer changes with the
+    /// clock.</summary>
     public static void AssignIds(AlertSnapshot snapshot)
     {
         var taken = new HashSet<ulong>();
         foreach (var alert in ListFired(snapshot).Concat(snapshot.Events))
         {
-            // Up to 0.11.0, the successor of an alert inherits the fields that the release does not know.
+            // Replace a duplicate id too. Releases up to 0.11.0 copy the id, an unknown field to them, to the alert's
+            // successor.
             if (alert.Incident == 0 || taken.Contains(alert.Incident))
             {
                 var identity = $"{alert.Key}\n{AlertTracker.GetSeverity(alert)}\n{alert.FiredAt}";

@@ -37,7 +37,7 @@ internal readonly record struct KnownKind(long SeenAt, long FirstAt)
     }
 }
 
-/// <summary>What a rule has seen of one service.</summary>
+/// <summary>The kinds of errors that a <c>new</c> rule has seen in one service.</summary>
 internal sealed class KnownService
 {
     public bool IsOfScope { get; init; }

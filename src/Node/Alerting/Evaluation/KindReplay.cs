@@ -60,7 +60,7 @@ internal sealed class KindReplay : IRuleReplay
     private void Evaluate(long now, bool isLast)
     {
         _finder.EndSilent(new ReadTime(now, now), _ => false, isLast);
-        // A kind belongs to its own time, and not to that of the next line, which can be hours later.
+        // Evaluate each kind at the time when it was read, not at that of the next line, which can be hours later.
         foreach (var kind in _finder.Found.OrderBy(kind => kind.ReadAtMs))
         {
             _errors.Add(new ReportedKind(kind.Counter.Id, kind.Tenant, kind.Key, kind.Example, "", kind.ReadAtMs));

@@ -5,8 +5,8 @@ using Weir.Routing.Delivery.Counting;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>A time in which a rule's condition held for one series.</summary>
-/// <param name="End">0 if it still holds.</param>
+/// <summary>A period in which a rule's condition held for one series.</summary>
+/// <param name="End">When the condition stopped holding; 0 if it still holds.</param>
 /// <param name="Groups">The groups that <paramref name="Result"/> was computed from.</param>
 /// <param name="Node">The name of a node whose counts were late.</param>
 internal sealed record Episode(
@@ -22,8 +22,8 @@ internal sealed class LateCounts(CountTable current, long startedAt)
     /// node.</summary>
     private const long HistoryMsMin = 60_000;
 
-    /// <summary>The work limit, in steps times groups, both for one rule and tenant and for one round: about a quarter
-    /// of a second.</summary>
+    /// <summary>The work limit for replaying late counts, measured as evaluation steps multiplied by groups. It applies
+    /// to one rule and tenant, and to one whole evaluation, and takes about a quarter of a second.</summary>
     private const int WorkMax = 100_000;
 
     /// <summary>The late periods that wait to be replayed, by rule id and tenant.</summary>
@@ -54,7 +54,7 @@ internal sealed class LateCounts(CountTable current, long startedAt)
     public void Note(CountPartition partition, long since, string node) =>
         _reported[partition] = new Gap(since, node).Unite(_reported.GetValueOrDefault(partition));
 
-    /// <summary>Turns the late counts of this round into work for their rules.</summary>
+    /// <summary>Queues a replay for the rules and tenants that have received late counts since the last call.</summary>
     public void Plan(RuleSet rules)
     {
         _work = 0;
@@ -86,7 +86,8 @@ internal sealed class LateCounts(CountTable current, long startedAt)
     {
         if (_work >= WorkMax || !_waiting.Remove((rule.Id, tenant), out var gap)) return [];
         var counters = round.Rules.ListCounters(rule);
-        // A ratio is wrong where one of its sides lacks counts.
+        // Replay a ratio only from the time when its windows are complete, because it is wrong if one side lacks
+        // counts.
         var wholeFrom = Math.Max(_keptFrom, History.LostUntilMs + counters.Max(one => one.WindowMs));
         var from = rule.Expression.Trend == RuleTrend.Ratio ? Math.Max(gap.Since, wholeFrom) : gap.Since;
         if (from >= round.Now) return [];

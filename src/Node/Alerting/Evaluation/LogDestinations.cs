@@ -11,7 +11,7 @@ internal sealed class LogDestinations(IReadOnlyDictionary<string, string> defaul
 {
     private readonly string _first = defaultTenants.Keys.Min(StringComparer.Ordinal) ?? "";
 
-    /// <summary>The tenant that all destinations give to lines without one; "" if there is no such tenant.</summary>
+    /// <summary>The tenant that all destinations give to lines without one; "" if the destinations differ.</summary>
     public string DefaultTenant { get; } = defaultTenants.Values.Distinct().ToList() is [var only] ? only : "";
 
     /// <param name="configured">The destination that a rule names; "" selects the first, which is usually the only

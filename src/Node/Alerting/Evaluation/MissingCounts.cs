@@ -19,7 +19,7 @@ internal sealed class MissingCounts(
     /// <summary>Whether a node went missing so recently that it may return shortly, as after a restart.</summary>
     public bool IsRecent => affecting.Exists(node => now - node.StatusSince < AlertLimits.DoubtMsMax);
 
-    /// <summary>Whether the alert depends on a node whose counts are missing.</summary>
+    /// <summary>Whether the alert must not resolve, because it depends on a node whose counts are missing.</summary>
     public bool Holds(AlertRecord alert) => ListHolding(alert).Any();
 
     public IEnumerable<CountingNode> ListHolding(AlertRecord alert) =>
@@ -32,7 +32,8 @@ internal sealed class MissingCounts(
             || alert.ActiveAt - node.StatusSince < windowMs + AlertLimits.DoubtMsMax)
         .Concat(others).DistinctBy(node => node.Slot);
 
-    /// <summary>Sets or removes the annotation, as in "web-3 (stopped), web-4 (unreachable)".</summary>
+    /// <summary>Sets or removes the <c>missing_counts</c> annotation, such as "web-3 (stopped), web-4
+    /// (unreachable)".</summary>
     public static void Annotate(AlertRecord alert, IEnumerable<CountingNode> nodes)
     {
         var all = nodes.ToList();

@@ -6,8 +6,8 @@ using Weir.Routing.Expressions.Fingerprints;
 namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>A kind of error, or a service, that a node has reported.</summary>
-/// <param name="Counter">The id of its counter.</param>
-/// <param name="Example">From <see cref="KindExample"/>.</param>
+/// <param name="Counter">The id of the counter that found the error or service.</param>
+/// <param name="Example">The error's title and example lines, as <see cref="KindExample"/> writes them.</param>
 /// <param name="ReadAt">When the line was read, by the evaluator's clock.</param>
 /// <param name="UpgradedAt">When the node was upgraded to a release that fingerprints errors differently; 0 if it was
 /// not.</param>
@@ -19,11 +19,12 @@ internal sealed record ReportedKind(
 /// <remarks>Its timestamps include <see cref="KindState.ClockOffsetMs"/>.</remarks>
 internal sealed class NewErrors(AlertMemory memory)
 {
-    /// <summary>When the snapshot has this many changes, about 14 KiB, the whole memory is stored instead.</summary>
+    /// <summary>When the snapshot holds this many changes to the known kinds, about 14 KiB, all known kinds are stored
+    /// and the changes are cleared.</summary>
     private const int RecentMax = 1000;
 
-    /// <summary>During a flood of kinds, the whole memory is stored at most this often, or whenever the changes reach a
-    /// tenth of its limit.</summary>
+    /// <summary>During a flood of new kinds, all known kinds are stored at most this often, unless the pending changes
+    /// reach a tenth of <see cref="AlertLimits.KindsMax"/>.</summary>
     private const long StoreGapMs = 60_000;
 
     /// <summary>A known kind or service that is seen again updates the state at most this often.</summary>
@@ -138,8 +139,8 @@ internal sealed class NewErrors(AlertMemory memory)
             State.Rules.Any(one => isSame(rule, one.Value) && _rules.TryAdd(one.Key, rule)));
     }
 
-    /// <summary>Records the wordings of all the round's reports before any is judged, so that a burst of errors that
-    /// differ only in a name is one kind from the start.</summary>
+    /// <summary>Passes the wordings of all pending errors to <see cref="DataWords"/> before any error is judged, so
+    /// that a burst of errors that differ only in a name is one kind from the start.</summary>
     private void NoteWordings(long now)
     {
         if (now - _dataSince >= TimeSpan.MillisecondsPerDay)
@@ -168,7 +169,7 @@ internal sealed class NewErrors(AlertMemory memory)
         return kind with { Key = kind.Key with { Details = details } };
     }
 
-    /// <returns>Whether no other kind of its family is known.</returns>
+    /// <returns>Whether the error is the first known kind of its family.</returns>
     private bool NoteFamily(string id, ReportedKind kind)
     {
         if (kind.Key.Details is not { Identity.Family: var family }) return true;
@@ -225,7 +226,8 @@ internal sealed class NewErrors(AlertMemory memory)
                 return Remember(key, wording.Hash(mask), readAt);
         }
 
-        // A masked wording has the words of its oldest kind, which may have been announced.
+        // If parts of the wording are masked, the kind is not new when its unmasked form is known, because that form
+        // may have been announced.
         var hasKnownKind = (wording.Mask != 0 || wording.IsPathData) && IsKnown(key, wording.Hash(0), readAt);
         return Remember(key, wording.Fingerprint, readAt) && !hasKnownKind;
     }
@@ -241,7 +243,8 @@ internal sealed class NewErrors(AlertMemory memory)
         return service;
     }
 
-    /// <summary>A scope knows the kinds that it has had itself, and those that it has inherited.</summary>
+    /// <summary>Whether the kind is known in the key's scope (project or namespace), because it has occurred there or
+    /// the scope has inherited it.</summary>
     private bool IsKnown(ServiceKey key, ulong fingerprint, long readAt) => IsInherited(key, fingerprint, readAt)
         || (key.Scope.Length > 0 && Find(key.ToOwnScope())?.Knows(fingerprint, readAt) == true);
 
@@ -276,7 +279,7 @@ internal sealed class NewErrors(AlertMemory memory)
         if (isKnown && kind.SeenAt - before.SeenAt < KindRefreshMs) return;
         // The node reports a kind only once, so the kind has to be saved before the report is confirmed.
         memory.NoteChange(isKnown ? Urgency.Soon : Urgency.Now);
-        // Adding applies the limit of the scopes, which can replace this record.
+        // Get the service's record again, because enforcing the limit on scopes can evict and recreate it.
         service = memory.Kinds.AddService(key, kind.SeenAt, service.SeenAt);
         memory.Kinds.AddKind(service, fingerprint, kind);
         var recent = GetRecent(key, service);
@@ -294,7 +297,8 @@ internal sealed class NewErrors(AlertMemory memory)
         return record;
     }
 
-    /// <summary>Moves the changes out of the snapshot, which is written and replicated every few seconds.</summary>
+    /// <summary>Moves the recent changes to the known kinds out of the snapshot once there are many, because the
+    /// snapshot is written and replicated every few seconds.</summary>
     private void Compact(long now)
     {
         var changes = State.Recent.Sum(record => ServiceWeight + record.Fingerprints.Count);

@@ -25,7 +25,8 @@ internal sealed class NodeRoster
     private const int TenantLengthMax = 150;
     private const long AskEveryMs = 5000, GapMsMax = 10_000;
 
-    /// <summary>A node that has just started, or was blocked, needs time to read its sources.</summary>
+    /// <summary>How long a node that has just started, or was blocked, gets to read its sources before its counts are
+    /// trusted.</summary>
     private const long SettleMs = 5000;
 
     /// <summary>It takes up to this long to notice a broken link, a blocked source or a lag.</summary>
@@ -36,7 +37,8 @@ internal sealed class NodeRoster
     private readonly Dictionary<string, Contact> _contacts = [];
     private readonly HashSet<int> _slots;
 
-    /// <summary>By slot: until when a node's lines are in the window of each counter and tenant.</summary>
+    /// <summary>The time until which a node's lines are in the window of each counter and tenant, by the node's slot
+    /// number.</summary>
     private readonly Dictionary<int, Dictionary<(string Counter, string Tenant), long>> _matches = [];
 
     private ILookup<string, CountingNode> _affecting = Array.Empty<CountingNode>().ToLookup(_ => "");
@@ -44,7 +46,8 @@ internal sealed class NodeRoster
     private List<(string Node, CountOrder Order)> _orders = [];
     private int _orderBytes, _freeSlot;
 
-    /// <summary>Every node is missing until it has reported to this evaluator.</summary>
+    /// <summary>Creates the roster for a new evaluator. The nodes that were up to date count as missing until they have
+    /// reported to it.</summary>
     public NodeRoster(AlertMemory memory, string self, EvaluationRound round)
     {
         _memory = memory;
@@ -65,7 +68,7 @@ internal sealed class NodeRoster
     public bool ExpectsLateCounts =>
         _absent.Exists(node => node.Status is CountStatus.Unreachable or CountStatus.Connecting);
 
-    /// <summary>Whether a node is still connecting, so that its status will change without any further event.</summary>
+    /// <summary>Whether a node is still connecting, so that its status can change merely with time.</summary>
     public bool IsSettling => _absent.Exists(node => node.Status == CountStatus.Connecting);
 
     private ICollection<CountingNode> Nodes => _memory.Snapshot.Nodes.Values;
@@ -150,7 +153,8 @@ internal sealed class NodeRoster
         var counters = round.Rules.GetList(sender.State.GrantedTenants);
         var isBehind = report.Digest != counters.Digest;
         var order = new CountOrder { Confirmed = report.Id, GapMs = GapMs, AsksReport = isBehind || report.HasMore };
-        // An empty list tells a new node that it need not keep its first lines.
+        // Send the counters if the node's list is outdated and the size limit allows it. Always send an empty list,
+        // which tells a new node that it need not keep its first lines for counting.
         if (counters.Specs.Count == 0 || (isBehind && (_orderBytes += counters.CalculateSize()) <= OrderBytesMax))
             order.Counters = counters;
         _orderBytes = Math.Min(_orderBytes, OrderBytesMax);
@@ -159,7 +163,7 @@ internal sealed class NodeRoster
 
         var node = Register(sender.Id, sender.State.Name, sender.IsWriter, round.Now);
         node.LacksKinds = !report.ListsKinds;
-        // An upgrade can also replace a host with one that has another id.
+        // Detect an upgrade by comparing with all known nodes, because the upgraded host may have a new id.
         bool IsOlder(CountingNode other) =>
             (report.ListsDetails && !other.ListsDetails) || other.KindsRevision < report.KindsRevision;
         if (IsOlder(node) && Nodes.Any(other => other.LastReport != 0 && IsOlder(other))) node.UpgradedAt = round.Now;
@@ -227,7 +231,8 @@ internal sealed class NodeRoster
         var contact = GetContact(member);
         var isInStep = contact.InStepSince is not null
             && contact.Digest == round.Rules.GetList(member.State.GrantedTenants).Digest;
-        // After a network partition, the node may still report to the evaluator of the other side.
+        // Request a report if the node is out of sync or reports to another evaluator, as it may after a network
+        // partition.
         if ((!isInStep || alerting.Evaluator != _self) && round.Now - contact.AskedAt >= AskEveryMs)
         {
             contact.AskedAt = round.Now;
@@ -242,7 +247,8 @@ internal sealed class NodeRoster
         return CountStatus.Blocked;
     }
 
-    /// <summary>Makes room, so that tenants that come and go do not use up the node's limit.</summary>
+    /// <summary>Removes the node's tenants that have no lanes and no counts, so that short-lived tenants do not use up
+    /// its limit.</summary>
     private void ForgetIdleTenants(EvaluationRound round, Member member, CountingNode node)
     {
         var active = node.Tenants.Intersect(round.Destinations.ListTenants(member.State)

@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Sets of nodes, with one bit for each slot: 625 bytes for 5,000 hosts.</summary>
+/// <summary>Bit sets of nodes, indexed by each node's slot number. A set takes 625 bytes for 5,000 hosts.</summary>
 internal static class NodeSet
 {
     public static bool Contains(ByteString set, int slot) =>

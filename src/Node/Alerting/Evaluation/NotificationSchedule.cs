@@ -13,8 +13,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     /// <summary>A notification is dropped if the receiver still rejects it this long after the alert ended.</summary>
     private const long RejectedMsMax = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>A critical finding about another service waits this long, so that services that fail together share a
-    /// message.</summary>
+    /// <summary>How long a critical finding about a further service waits before it is sent, so that services that fail
+    /// together share a message.</summary>
     private const long GatherMs = 20_000;
 
     private readonly Dictionary<Rejection, (long Until, Fault Fault)> _setAside = [];
@@ -28,7 +28,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     /// <summary>Makes the alerts that receivers have rejected due again.</summary>
     public void NoteReload() => _setAside.Clear();
 
-    /// <returns>The faults of the alerts that are still set aside.</returns>
+    /// <returns>The faults of the alerts that a receiver has rejected, and that are not retried yet.</returns>
     public IEnumerable<Fault> Review(AlertSettings settings, long now)
     {
         if (settings.Digest != _settingsDigest) NoteReload();
@@ -62,7 +62,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         foreach (var update in updates) Show(receiver, update, hidesExamples);
         var isFiring = updates.Exists(update => update.IsFiring) || active.Exists(alert =>
             GetKey(receiver, alert) == key && (IsKnown(receiver, alert) || alert.Owed.Contains(receiver.Name)));
-        // A message that is sent early because of another service must not delay the next repeated firing.
+        // A message that is sent early only because another service has failed does not count towards the limit on
+        // immediate messages.
         var hasNewFiring =
             updates.Exists(update => !IsKnown(receiver, update.Head)) && IsDue(receiver, key, updates, now);
         return new DueMessage(
@@ -112,7 +113,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         var endedAt = update.Head.IsEvent ? update.Head.FiredAt : update.Head.ResolvedAt;
         if (endedAt > 0 && now - endedAt >= RejectedMsMax)
             foreach (var alert in update.Earlier.Append(update.Head)) alert.Owed.Remove(receiver.Name);
-        // The earlier parts of the split message must not be repeated.
+        // Record the split message as sent, so that its earlier parts are not repeated.
         if (message.IsLast && message.IsPart) NoteSent(receiver, message, now);
     }
 
@@ -141,7 +142,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     {
         var missed = alerts.Where(alert => !IsKnown(receiver, alert)).Reverse().MaxBy(AlertTracker.RankSeverity);
         var head = missed ?? alerts[^1];
-        // Alertmanager drops an alert that resolves within its group_wait.
+        // Keep sending a late alert as firing for a while, because Alertmanager drops an alert that resolves within its
+        // group_wait.
         var lingers = receiver.Type.GroupsAlerts && head.IsLate && now - head.AnnouncedAt < IReceiverType.ResendMs;
         return new SeriesUpdate(
             head, missed is not null || head.ResolvedAt == 0 || lingers,
@@ -170,7 +172,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         }
     }
 
-    /// <summary>Each event is a message of its own, and is due at once.</summary>
+    /// <summary>Lists the new errors that the receiver has not got yet. Each is a message of its own, and is due at
+    /// once.</summary>
     private IEnumerable<(string Key, List<SeriesUpdate> Updates)> ListEvents(AlertReceiver receiver, long now) =>
         from alert in memory.Snapshot.Events
         where alert.Owed.Contains(receiver.Name) && receiver.Accepts(alert) && !memory.IsSilenced(alert, now)
@@ -202,7 +205,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         var isPrompt = news.Count > 0 && (!knowsFiring || news.Exists(update => update.Head.IsRecurrence));
         if (isPrompt && now - (memory.Snapshot.Firings.GetValueOrDefault(key)?.Previous ?? 0) >= interval) return true;
 
-        // A partial recovery waits, because the other alerts of an outage usually follow.
+        // If only some alerts have resolved, wait for the group interval, because the other alerts of an outage usually
+        // follow.
         return elapsed >= interval && ended.Exists(update => now - update.Head.ResolvedAt >= interval);
     }
 

@@ -20,7 +20,8 @@ internal static class OlderAlerting
         foreach (var alert in snapshot.Events.Where(alert => alert.ShownName.Length == 0))
             alert.ShownName = alert.Labels.GetValueOrDefault(RuleLabels.Service, "");
 
-        // Before 0.12.0, an alert left a full history without a trace.
+        // Before 0.12.0, alerts that left a full history were not recorded as closed. Mark the time before its oldest
+        // alert as forgotten.
         if (snapshot.ClosedSavedAt != snapshot.SavedAt && snapshot.Resolved.Count >= AlertLimits.HistoryMax)
         {
             var oldest = snapshot.Resolved[^AlertLimits.HistoryMax];
@@ -30,7 +31,8 @@ internal static class OlderAlerting
         snapshot.ClosedSavedAt = snapshot.SavedAt;
     }
 
-    /// <summary>A node of 0.4.0 sends no clock and names no streams, so all its lines count as one stream.</summary>
+    /// <summary>Converts a report from a node of 0.4.0, which has no clock and names no streams. All lines of a series
+    /// count as one stream.</summary>
     public static void Upgrade(CountReport report)
     {
         if (report.ClockMs > 0) return;
@@ -41,8 +43,8 @@ internal static class OlderAlerting
         }
     }
 
-    /// <summary>A node of 0.4.0 shows its blocked sources only in its state, which can change between reports.
-    /// </summary>
+    /// <summary>Whether the node's state shows blocked or lagging sources. A node of 0.4.0 omits this from its count
+    /// reports.</summary>
     public static bool ShowsBlockedSources(NodeState state) => state.Lanes.Any(lane => lane.BlockedSources.Count > 0)
         || state.Faults.Select(fault => fault.Code)
             .Any(code => code == ComponentFaults.Blocked.Code || code == ComponentFaults.Lagging.Code);

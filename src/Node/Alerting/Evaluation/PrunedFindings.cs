@@ -16,8 +16,8 @@ internal sealed class PrunedFindings(
     public static bool IsAboutContainer(HostCheck? check) =>
         check is HostCheck.Down or HostCheck.Crashes or HostCheck.Health or HostCheck.Memory;
 
-    /// <summary>Whether the prune has ended the alert of this finding, on this node or another of its machine.
-    /// </summary>
+    /// <summary>Whether a prune has already ended the alert of this finding, on this node or another node on the same
+    /// machine.</summary>
     public bool HasEnded(string key, string resource) =>
         _ended.Exists(alert => IsPruned(alert) && (alert.Key == key || (resource != "" && alert.Resource == resource)));
 

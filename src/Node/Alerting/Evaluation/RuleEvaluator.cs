@@ -132,11 +132,12 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
                 || (now - alert.HeldAt < AlertLimits.DoubtMsMax && nodes.HasReturning(alert.Nodes, now)),
         };
 
-        // The new counter of an edited rule has not seen the lines that the alert has fired for.
+        // Whether the alert fired before the rule was edited, so that the new counter has not seen the lines that
+        // caused it.
         bool IsEdited(AlertRecord alert) => alert.FiredAt > 0 && counters.Exists(counter =>
             alert.FiredAt < GetRecord(counter).CreatedAt && now < GetRecord(counter).CreatedAt + counter.WindowMs);
 
-        // Another writer has counted the lines that the alert has fired for, and they may still be in the window.
+        // Whether the alert was taken over from another writer, which counted lines that may still be in the window.
         bool IsAdopted(AlertRecord alert) => trend != RuleTrend.Any && alert.CountedElsewhereAt > 0
             && counters.Exists(counter => now < alert.CountedElsewhereAt + counter.WindowMs);
     }

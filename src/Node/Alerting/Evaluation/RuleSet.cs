@@ -156,7 +156,7 @@ internal sealed class RuleSet
             foreach (var use in same) _resolved[use.Counter.Id] = Counters[same.Key];
         }
 
-        // A stored counter with the same id comes before one with the same fingerprint.
+        // Keep the counter's own id if it is stored. Otherwise, reuse the id of a counter with the same fingerprint.
         string ChooseId(string own, string fingerprint) =>
             stored.Counters.ContainsKey(own) || known.TryAdd(fingerprint, own) ? own : known[fingerprint];
     }

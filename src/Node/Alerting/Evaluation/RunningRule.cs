@@ -55,7 +55,7 @@ internal sealed record RunningRule(AlertRule Rule, bool IsKept, IReadOnlyList<Ru
         }
         catch (StoreLimitException)
         {
-            return new RuleValue(tenant, null, 0); // the evaluator reports it
+            return new RuleValue(tenant, null, 0); // RuleEvaluator reports this failure as a fault
         }
     }
 }

@@ -9,8 +9,8 @@ internal static class TenantMoves
 {
     private const int StreamsMax = 256;
 
-    /// <summary>Allows for a move, its rollback and a second attempt. After more moves, the tenants are assumed to
-    /// share the stream's labels.</summary>
+    /// <summary>How often a stream may change its tenant, which allows for a move, its rollback and a second attempt.
+    /// After more changes, both tenants are assumed to have a stream with these labels.</summary>
     private const int MovesMax = 3;
 
     /// <param name="streams">Two hashes for each stream: one of all its labels, and one without the tenant

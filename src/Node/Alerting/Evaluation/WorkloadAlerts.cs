@@ -5,8 +5,8 @@ using WorkloadKey = Weir.Node.HostChecks.Model.ServiceKey;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Turns the reports about Kubernetes clusters into alerts, for one round. An alert belongs to its cluster,
-/// so the replacement of the watcher changes none.</summary>
+/// <summary>Turns the reports about Kubernetes clusters into alerts, for one evaluation. An alert belongs to its
+/// cluster, so it continues when another node begins to watch that cluster.</summary>
 /// <param name="nodes">The live nodes that have sent a report.</param>
 internal sealed class WorkloadAlerts(
     AlertMemory memory, AlertSettings settings, AlertTracker tracker, ICollection<CheckedNode> nodes, long now)
@@ -37,7 +37,8 @@ internal sealed class WorkloadAlerts(
 
         foreach (var alert in unconfirmed.Values)
         {
-            // The count is out of date, and the pod that the remedy names may be gone.
+            // No reading confirms this alert, so its number of ready replicas is out of date, and the pod in its remedy
+            // may be gone.
             alert.Annotations.Remove(WorkloadFinding.ReplicasAnnotation);
             if (kind.Check == HostCheck.WorkloadCrashes) alert.Annotations["remedy"] = AwaitRecovery;
             if (IsHeld(kind, alert)) continue;
@@ -86,7 +87,8 @@ internal sealed class WorkloadAlerts(
     /// long.</summary>
     private void Review(AlertRecord alert)
     {
-        // A watcher that has not reached its API server yet may be the one of this cluster.
+        // The cluster is not unwatched while a report lacks a cluster id. That node has not reached its API server yet,
+        // and may watch this cluster.
         var isAway = FindReports(alert).Count == 0 && _reports.TrueForAll(report => report.HasId);
         alert.Annotations["note"] = isAway
             ? "No node is watching the cluster, so this is its last known state."

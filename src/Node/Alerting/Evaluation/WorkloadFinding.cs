@@ -18,7 +18,7 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
     /// resolution repeats the summary.</summary>
     public const string ReplicasAnnotation = "ready_replicas";
 
-    /// <summary>The link to the lines begins this long before the last crash.</summary>
+    /// <summary>The alert's link to the logs searches from this long before the alert began.</summary>
     private const long LeadMs = 5 * TimeSpan.MillisecondsPerMinute;
 
     private readonly WorkloadDetails _details = reading.Workload ?? new WorkloadDetails();
@@ -68,7 +68,8 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
             var resource = Quote(_details.Resource);
             var hasPod = _details.Pod.Length > 0 && !reading.IsPruned;
             var inspected = hasPod ? Quote($"pod/{_details.Pod}") : resource;
-            // During a back-off, the kubelet serves the log of the last run without --previous, and often only so.
+            // Omit --previous. During a back-off, the kubelet serves the last run's log without it, and often fails
+            // with it.
             var remedy = hasPod && reading.Container.Length > 0
                 ? $"Read its last lines with `{kubectl} logs {inspected} -c {Quote(reading.Container)} --tail 50`."
                 : $"Read its state and events with `{kubectl} describe {inspected}`.";

@@ -39,7 +39,8 @@ internal sealed class NotificationRelay(
     /// <summary>Sends the test message from this node, as the evaluator.</summary>
     public required Func<CancellationToken, Task<List<TestedReceiver>>> TestHereAsync { get; init; }
 
-    /// <returns>A ticket for one message; null if that writer cannot connect to an identical receiver.</returns>
+    /// <returns>A ticket that lets that writer send one message within the next few seconds; null if it cannot connect
+    /// to an identical receiver.</returns>
     public async Task<long?> ConnectAsync(string writer, AlertReceiver receiver, CancellationToken cancel)
     {
         var request = new RelayMessage { Receiver = receiver.Identity, Connect = true };

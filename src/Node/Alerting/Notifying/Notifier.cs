@@ -8,8 +8,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Alerting.Notifying;
 
-/// <summary>Sends the due messages. Each receiver has its own task while it has some, so a failing one delays no
-/// other.</summary>
+/// <summary>Sends the due notifications. Each receiver with due messages has its own task, so a failing receiver does
+/// not delay the others.</summary>
 internal sealed class Notifier(AlertState state, ReceiverPaths paths, NodeEvents events, TimeProvider time)
     : IAsyncDisposable
 {
@@ -102,7 +102,7 @@ internal sealed class Notifier(AlertState state, ReceiverPaths paths, NodeEvents
         events.Metrics
             .Counter("weir_alert_notifications_total", "Attempts to notify a receiver.", "receiver", "outcome")
             .With(receiver.Name, outcome.Failure is null ? "sent" : "failed").Increment();
-        // A failure is a fault, which is logged when it begins and not at each retry.
+        // Do not log a failure here. It becomes a fault, which is logged once and not at each retry.
         if (outcome.Failure is not null) return outcome;
         var firing = message.Alerts.Count(alert => alert.ResolvedAt == 0);
         events.Log.Write(LogSeverity.Info, "alerts", "notification sent",

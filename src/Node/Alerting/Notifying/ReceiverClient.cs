@@ -102,7 +102,7 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
     {
         var service = ReceiverTypes.FindService(receiver.Url.Host) ?? receiver.Type;
         var seconds = service.ReadRetrySeconds(receiver.Url, headers);
-        // The receiver's own Date makes the result independent of the two clocks.
+        // Subtract the response's own Date header, so that a difference between the clocks does not matter.
         if (headers.RetryAfter?.Date is { } date) seconds = (date - (headers.Date ?? time.GetUtcNow())).TotalSeconds;
         return TimeSpan.FromSeconds(Math.Clamp(seconds, 0, TimeSpan.SecondsPerDay));
     }

@@ -41,8 +41,8 @@ internal sealed class ReceiverPaths(
 
         var detour = _detours.GetValueOrDefault(receiver.Identity);
         var last = detour?.Writer ?? Self;
-        // Paths take turns, because one that connects can still lose every message. After an outage of the receiver
-        // itself, this node comes first.
+        // Rotate through the writers, because one that can connect may still lose every message. This node comes first
+        // if it was tried last, as after an outage of the receiver.
         var candidates = writers.Skip(last == Self ? 0 : writers.IndexOf(last) + 1).Union(writers).ToList();
         if (detour?.IsWorking != false)
         {
@@ -68,7 +68,7 @@ internal sealed class ReceiverPaths(
             var relayed = await relay.PostAsync(writer.Id, receiver, message, cancel);
             var isDenied = relayed?.Failure?["status"] is "401" or "403" or "407";
             var isWorking = relayed?.IsUnreachable == false && !isDenied;
-            // A review may have ended the detour meanwhile.
+            // Update the entry only if it still exists, because ReviewAsync may have removed it meanwhile.
             if (_detours.TryGetValue(receiver.Identity, out var current))
                 _detours.TryUpdate(receiver.Identity, current with { Writer = writer, IsWorking = isWorking }, current);
             return isWorking ? relayed : null;

@@ -19,8 +19,8 @@ internal sealed class AlertmanagerReceiver : IReceiverType
 
     public bool GroupsAlerts => true;
 
-    /// <summary>As with Prometheus, a firing alert expires unless it is sent again. One that has fired again comes
-    /// after its resolved predecessor.</summary>
+    /// <summary>Creates the request. As with Prometheus, a firing alert expires unless it is sent again. Alerts are
+    /// sorted by firing time, so that a recurrence comes after its resolved predecessor.</summary>
     public HttpRequestMessage CreateRequest(string receiver, UriBuilder url, INotification message)
     {
         if (!url.Path.EndsWith(AlertsPath, StringComparison.Ordinal)) url.Path = url.Path.TrimEnd('/') + AlertsPath;

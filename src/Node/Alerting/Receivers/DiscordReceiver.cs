@@ -20,7 +20,7 @@ internal sealed partial class DiscordReceiver : IReceiverType
 
     public HttpRequestMessage CreateRequest(string receiver, UriBuilder url, INotification message)
     {
-        // Without it, Discord reports success for a message that it has not saved.
+        // Without wait=true, Discord reports success even for a message that it has not saved.
         ReceiverHttp.AddParameter(url, "wait", "true");
         // Discord has no plain text, except in a code block.
         var text = MessageText.Create(message, LengthMax - message.Link.Length - 10).Replace('`', '\'');

@@ -13,8 +13,8 @@ internal interface INotification
     /// close its incident when this is false.</summary>
     bool IsFiring { get; }
 
-    /// <summary>The highest among the firing alerts, or among all if none fires: <c>critical</c>, <c>error</c>,
-    /// <c>warning</c> or <c>info</c>.</summary>
+    /// <summary>The highest severity among the firing alerts, or among all if none fires: <c>critical</c>,
+    /// <c>error</c>, <c>warning</c> or <c>info</c>.</summary>
     string Severity { get; }
 
     /// <summary>One line with the state, the name and the services. It has no free text from a log line.</summary>

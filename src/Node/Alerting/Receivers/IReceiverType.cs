@@ -6,7 +6,8 @@ namespace Weir.Node.Alerting.Receivers;
 /// <seealso href="docs/contributing/extending.md"/>
 internal interface IReceiverType
 {
-    /// <summary>Prometheus' <c>resend-delay</c>.</summary>
+    /// <summary>How often firing alerts are sent again to a receiver that lets them expire. It equals Prometheus'
+    /// <c>resend-delay</c>.</summary>
     const long ResendMs = 60_000;
 
     /// <summary>The value of <c>type</c>, in lower case.</summary>

@@ -17,7 +17,8 @@ internal sealed partial class SlackReceiver : IReceiverType
 
     public HttpRequestMessage CreateRequest(string receiver, UriBuilder url, INotification message)
     {
-        // The limit applies to the escaped text, and a cut must not leave half an entity.
+        // Truncate after escaping, because Slack's limit applies to the escaped text. Then remove an entity that was
+        // cut in half.
         var last = message.Link.Length > 0 ? $"\n{Escape(message.Link)}" : "";
         var text = MessageText.Fit(Escape(MessageText.Create(message, LengthMax)), LengthMax - last.Length);
         return ReceiverHttp.CreatePost(url, new JsonObject

@@ -5,7 +5,8 @@ internal static class AlertLimits
 {
     public const int RulesMax = 500;
 
-    /// <summary>Characters of all range expressions, which travel to each host in one message.</summary>
+    /// <summary>The limit on the total length of the rules' range expressions, in characters. They are sent to each
+    /// host in one message.</summary>
     public const int CounterTextMax = 500_000;
 
     /// <summary>The limit on alerts of one rule and tenant, or of one problem code. Overflow alerts summarize the
@@ -20,7 +21,8 @@ internal static class AlertLimits
     /// receivers.</summary>
     public const int OverflowRoutesMax = 20;
 
-    /// <summary>The longest that missing counts delay a firing, and how long a stopped node is missing.</summary>
+    /// <summary>The longest time for which missing counts delay a firing. A stopped node also counts as missing for
+    /// this long.</summary>
     public const long DoubtMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>How long the rules of a missing file still run, because a deployment may be replacing it.</summary>
@@ -30,10 +32,10 @@ internal static class AlertLimits
     /// JSON.</summary>
     public const int MessageBytesMax = 256 << 10;
 
-    /// <summary>Resolved alerts that wait for a receiver.</summary>
+    /// <summary>The limit on resolved alerts that are queued for a receiver.</summary>
     public const int QueuedMax = 2500;
 
-    /// <summary>Resolved alerts that are kept for display.</summary>
+    /// <summary>The limit on resolved alerts that are kept for display.</summary>
     public const int HistoryMax = 200;
 
     /// <summary>The limit on remembered ids of alerts that have left the history. They take about 150 KB in each
@@ -50,7 +52,8 @@ internal static class AlertLimits
     /// <summary>A kind of error that has not been seen for this long is new again.</summary>
     public const long KindMemoryMs = 30 * TimeSpan.MillisecondsPerDay;
 
-    /// <summary>The kinds that a <c>new</c> rule remembers of one tenant and service, and those of all rules.</summary>
+    /// <summary>The limits on remembered kinds of errors: for one <c>new</c> rule, tenant and service, and in
+    /// total.</summary>
     public const int KindsEachMax = 5000, KindsMax = 200_000;
 
     /// <summary>The limit on remembered services, over all <c>new</c> rules and tenants.</summary>
@@ -76,6 +79,6 @@ internal static class AlertLimits
     /// <summary>The limit on tenants of one node or counter.</summary>
     public const int TenantsMax = 1000;
 
-    /// <summary>Characters of a label or annotation after its template has run.</summary>
+    /// <summary>The length limit for a label or annotation after its template has run, in characters.</summary>
     public const int TextLengthMax = 2000;
 }

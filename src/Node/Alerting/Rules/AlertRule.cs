@@ -10,7 +10,8 @@ internal sealed record AlertRule(string Name, RuleExpression Expression)
     /// <summary>The annotation that shows the expression of a rule that has no other annotation.</summary>
     public const string ConditionAnnotation = "condition";
 
-    /// <summary>Unique, and independent of the expression: a new threshold does not restart the alerts.</summary>
+    /// <summary>A unique id. It does not depend on the expression, so a new threshold does not restart the
+    /// alerts.</summary>
     public string Id { get; init; } = Name;
 
     /// <summary>The path of its rule file; "" for the short form.</summary>
@@ -33,7 +34,8 @@ internal sealed record AlertRule(string Name, RuleExpression Expression)
         : $"{Amount.Of(form.Count, "line")} in {Amount.Time(form.Window)}"
             + $"{(form.By.Count > 0 ? $" by {string.Join(", ", form.By)}" : "")}: {form.Filter}";
 
-    /// <summary>Changes with any part of the rule. Writers of different releases compare it.</summary>
+    /// <summary>A hash of the rule's id, expression, durations, counters and annotations. Writers of different releases
+    /// compare it.</summary>
     public string Digest => Hash([
         Id, Expression.Text, $"{For} {KeepFiringFor}", .. Expression.Counters.Select(counter => counter.Id),
         .. Annotations.Where(one => one.Key != ConditionAnnotation).Select(one => one.Key + one.Value.Text)]);

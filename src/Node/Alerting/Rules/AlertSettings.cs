@@ -31,7 +31,8 @@ internal sealed class AlertSettings
         Options = block ?? new AlertingOptions();
         if (Options.ExternalUrl.Length == 0)
             Options = Options with { ExternalUrl = CheckExternalUrl(getVariable(ExternalUrlVariable) ?? "") };
-        // The variable turns off problem alerts only if the block has no receivers, because those have not opted out.
+        // If WEIR_NOTIFY_ON omits "problems", turn off problem alerts, unless the block has receivers of its own, which
+        // have not opted out.
         if (!Topics.HasFlag(NotifyTopics.Problems) && Options.Receivers.Count == 0)
             Options = Options with { Problems = AlertedProblems.None };
         HostChecks = Options.HostChecks ?? (Topics.HasFlag(NotifyTopics.Host) ? new HostCheckOptions() : null);
@@ -212,7 +213,8 @@ internal sealed class AlertSettings
         foreach (var rule in file.Rules) AddRule(rule, tenant);
     }
 
-    /// <param name="tenant">Part of the id, because the folders of several tenants can have the same rule.</param>
+    /// <param name="tenant">The tenant of the rule's folder. It is part of the id, because several tenants can have the
+    /// same rule.</param>
     private void AddRule(AlertRule rule, string tenant = "")
     {
         var id = AlertRule.Hash([rule.Name, .. rule.Labels.Select(label => $"{label.Key}={label.Value.Text}")]);

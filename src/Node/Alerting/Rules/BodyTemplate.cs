@@ -56,7 +56,7 @@ internal sealed partial class BodyTemplate(GoTemplate template)
         }
         catch (JsonException invalid)
         {
-            // The parser's message can quote the body, which is a secret.
+            // Omit the parser's message, because it can quote the body, which is a secret.
             return text.AsSpan().TrimStart() is ['{', ..]
                 ? throw new TemplateException($"its result is invalid JSON in line {invalid.LineNumber + 1}")
                 : (text, false);

@@ -36,7 +36,8 @@ public sealed record HostCheckOptions
     [Argument("workloads")]
     public bool Workloads { get; init; }
 
-    /// <summary>Writers compare this text, so a new option appears in it only if it is set.</summary>
+    /// <summary>The options as text, which writers of different releases compare. A newer option therefore appears only
+    /// if it is set.</summary>
     internal string Digest => $"HostCheckOptions {{ DiskPercent = {DiskPercent}, InodePercent = {InodePercent}, "
         + $"ContainerCrashes = {ContainerCrashes}, ProbeFor = {ProbeFor}, CertificateDays = {CertificateDays} }}"
         + (Units ? " units" : "");

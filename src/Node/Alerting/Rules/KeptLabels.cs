@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting.Rules;
 
-/// <summary>Finds the labels that reach the result of an outer query unchanged from each of its counters. A group
-/// belongs to a result if they agree in those labels, also where one of them lacks a label.</summary>
+/// <summary>Finds the labels that pass unchanged from each counter of a query to its result. A counter's group
+/// contributes to a result series if both have the same values for those labels.</summary>
 internal static class KeptLabels
 {
     /// <returns>The places where the query reads a counter, from left to right.</returns>
@@ -39,7 +39,7 @@ internal static class KeptLabels
         return Walk(binary.Left, left).Concat(Walk(binary.Right, right));
     }
 
-    /// <param name="IsKept">Tests a label's name.</param>
+    /// <param name="IsKept">Whether the label with this name passes unchanged from the counter to the result.</param>
     internal sealed record Leaf(string Counter, Func<string, bool> IsKept)
     {
         public string GetKey(IReadOnlyDictionary<string, string> labels) =>

@@ -10,7 +10,7 @@ namespace Weir.Node.Alerting.Rules;
 /// <summary>The template functions of Prometheus and of Loki's ruler.</summary>
 internal static class PrometheusFunctions
 {
-    /// <summary>The name under which a template's surroundings supply the external URL.</summary>
+    /// <summary>The variable name under which <see cref="TemplateSurroundings"/> supplies the external URL.</summary>
     public const string ExternalUrlVariable = "ExternalUrl";
 
     public const string NoQuery = "the function query is not available, because Weir evaluates rules without a store";
@@ -42,7 +42,8 @@ internal static class PrometheusFunctions
         new("tableLink", 1, 1, call => CreateLink(call, tab: 1)),
         new("args", 0, TemplateFunctions.Any, call => new SortedDictionary<string, object?>(
             call.Values.Index().ToDictionary(one => $"arg{one.Index}", one => one.Item), StringComparer.Ordinal)),
-        // A rule that uses these still loads and fires. The last four only take the result of a query.
+        // These functions fail when called, but a rule that uses them still loads and fires. The last four only process
+        // the result of query.
         new("query", 1, 1, FailQuery),
         new("label", 2, 2, FailQuery),
         new("value", 1, 1, FailQuery),
@@ -63,7 +64,7 @@ internal static class PrometheusFunctions
     private static string CreateLink(TemplateCall call, int tab) =>
         $"/graph?g0.expr={TemplateFunctions.Find("urlquery").Body(call)}&g0.tab={tab}";
 
-    /// <summary>Keeps the port, and leaves an IP address as it is.</summary>
+    /// <summary>Removes the domain from a host name. Keeps the port, and leaves an IP address as it is.</summary>
     private static string StripDomain(string address)
     {
         if (address.StartsWith('[') || address.AsSpan().Count(':') > 1) return address;

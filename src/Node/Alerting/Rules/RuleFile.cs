@@ -86,7 +86,7 @@ internal sealed class RuleFile
         {
             if (!ReadText(file).Contains("rules", StringComparison.Ordinal)
                 && !ReadText(file).Contains("groups", StringComparison.Ordinal)) continue;
-            // The empty lines give the inner text the line numbers of the outer file.
+            // Prepend empty lines, so that the embedded rule file has the line numbers of the ConfigMap.
             var lines = file.Place.Line - (file.Place.Text is ['|' or '>', ..] ? 0 : 1);
             ReadDocuments(new SourceFile(Source.Name, new string('\n', lines) + ReadText(file))).ForEach(ReadPlain);
         }

@@ -21,7 +21,8 @@ internal static class RuleFileFinder
     private static List<(string, string)> FindTenantFiles(string folder, List<Fault> faults)
     {
         var files = Walk($"{folder}/*/*", faults).FindAll(path => !IsHidden(folder, path));
-        // A wrong path would silently turn off all rules, so it is more than a note.
+        // Report a missing folder as an invalid rule, not as a note, because a wrong path turns off all the tenants'
+        // rules.
         if (!Directory.Exists(folder)) faults.Add(Reject(folder, "the folder of tenant_rules does not exist"));
         else if (files.Count == 0) faults.Add(AlertFaults.NoRuleFiles.Create($"{folder}/*/*"));
         return files.ConvertAll(path => (path, Path.GetFileName(Path.GetDirectoryName(path)!)));

@@ -28,7 +28,8 @@ internal static class RuleLevels
             if (!isSuspect && (meant is null || level != LineLevel.Unknown)) continue;
             var fault = NotificationFaults.UnknownLevel.Create(rule.Name).With("term", name + sign + value)
                 .With("meant", meant is null ? null : $"{(isComparison ? "level" : name)}{sign}{meant}");
-            // A pipeline can set detected_level to any word.
+            // Only a comparison gets a warning. Other terms get a note, because a pipeline can set detected_level to
+            // any word.
             yield return isComparison ? fault : fault with { Level = FaultLevel.Note };
         }
     }

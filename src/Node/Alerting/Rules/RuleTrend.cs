@@ -20,7 +20,8 @@ internal enum RuleTrend : byte
 /// <summary>Finds the <see cref="RuleTrend"/> of an expression. In doubt, it is <see cref="RuleTrend.Any"/>.</summary>
 internal static class RuleTrends
 {
-    /// <summary>How the values react to further lines. With the first three, no series disappears.</summary>
+    /// <summary>How an expression's values react to additional lines. With <c>Constant</c>, <c>Rising</c> and
+    /// <c>Falling</c>, no series disappears.</summary>
     private enum Slope : byte { Constant, Rising, Falling, Ratio, Unknown }
 
     /// <param name="detectsAbsence">Whether the rule detects absence. A ratio with a fallback value can then fire
