@@ -43,7 +43,7 @@ internal sealed class StoredLines(Func<string, long, Task<LinesAnswer>> search)
     public async Task<long?> ReadAsync(IEnumerable<string> filters, long from, Action<LogBatch, string> add)
     {
         var cursors = filters.Distinct().Select(filter => new Cursor(filter) { From = from }).ToList();
-        // Filters and pages overlap, and a line has the same timestamp each time.
+        // Deduplicate the lines of one timestamp, because filters and pages overlap.
         var seen = new HashSet<(string Tenant, LabelSet Stream, string Line)>();
         var (time, count) = (0L, 0);
         while (await TakeOldestAsync(cursors) is { } line)

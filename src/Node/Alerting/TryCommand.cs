@@ -116,7 +116,8 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
         var lines = new StoredLines((filter, start) => SearchAsync(filter, start, SearchLimits.LinesMax));
         var cut = await lines.ReadAsync(rule.Expression.Counters.Select(StoredLines.CreateFilter), _from, replay.Add);
         var end = ToMilliseconds(cut ?? to);
-        // Only the lines of --tenant were read, so the rule's other tenants would seem absent.
+        // Show only the alerts of --tenant. The lines of the rule's other tenants were not read, so they would seem
+        // absent.
         Print(rule, replay.Finish(end).FindAll(alert => tenant is null || alert.Tenant == tenant));
         if (cut is not null)
         {

@@ -16,8 +16,8 @@ namespace Weir.Node.HostChecks;
 internal sealed class ContainerTraces(
     NodeDelivery delivery, ILineStore? store, StoreCoverage? coverage, TimeProvider time) : INodeService
 {
-    /// <summary>The number of searches for one incident. Its lines can arrive late, for example from a multiline
-    /// stage.</summary>
+    /// <summary>The limit on searches for the error line of one incident. The line can arrive late, for example from a
+    /// multiline stage.</summary>
     private const int SearchesMax = 3;
 
     /// <summary>A report waits at most this long for all its searches.</summary>
@@ -106,13 +106,14 @@ internal sealed class ContainerTraces(
         {
             var search = new TraceSearch(reading, late);
             var filter = search.Find(Recent, store);
-            // A later search can find a later line, or none if other services have displaced it.
+            // Keep the better quote. A repeated search can find a later line, or none if other services' lines have
+            // displaced it.
             var quote = new QuoteWindow(reading).Choose(known.Quote, search.Quote);
             return searched with { Filter = filter ?? known.Filter, Quote = quote };
         }
         catch (Exception failure) when (failure is OperationCanceledException or IOException or PushException)
         {
-            return searched; // the finding matters more than its error
+            return searched; // report the finding without an error line
         }
     }
 

@@ -42,7 +42,8 @@ internal sealed class DiskCheck(HostMachine machine, HostFiles files, TimeProvid
             report.Readings.Add(Create(HostCheck.Hang, mount, (long)time.GetElapsedTime(since).TotalSeconds));
         }
 
-        // btrfs turns read-only when it is full, and ext4 after an error. Neither is a recovery.
+        // Report read-only file systems as unknown, so that their findings stay open. btrfs turns read-only when it is
+        // full, and ext4 after an error.
         foreach (var name in selection.ReadOnly) AddUnknown(report, name);
         _hangingSince = hangingSince;
         _last = report.Readings.ToDictionary(reading => (reading.Check, reading.Subject));

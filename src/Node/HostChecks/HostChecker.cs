@@ -86,7 +86,8 @@ internal sealed class HostChecker
                 var components = listComponents();
                 await FollowPlatformsAsync(supervisor, components);
                 _knowsPlatforms = components.Any(component => component.Options is not null) || _published is not null;
-                // An agent on Kubernetes has no platform, but is asked for the last errors of its pods.
+                // Buffer recent lines if a platform is watched, and also in a pod. An agent on Kubernetes watches no
+                // platform, but is asked for the last errors of its node's pods.
                 Traces?.Recent.SetEnabled(_running.Count > 0 || OwnPod.Exists);
                 HostReport[] look =
                 [
@@ -196,7 +197,8 @@ internal sealed class HostChecker
         var report = new HostReport { BootId = _bootId };
         report.Unsettled.Add(
             Uptime < WarmUp ? Enum.GetValues<HostCheck>() : parts.SelectMany(part => part.Unsettled).Distinct());
-        // An engine's list of containers needs no warm-up.
+        // The checks for stopped containers and for units skip the warm-up, because an engine's and systemd's lists are
+        // complete at once.
         var knowsContainers = _watches.Any(watch => watch.Kind == PlatformKind.Containers)
             && !parts.Exists(part => part.Unsettled.Contains(HostCheck.Down));
         if (knowsContainers && Uptime >= SecondLookAfter) report.Unsettled.Remove(HostCheck.Down);

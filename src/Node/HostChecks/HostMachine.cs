@@ -11,7 +11,7 @@ namespace Weir.Node.HostChecks;
 /// <param name="Root">Where the host's root is mounted; "" if it is not.</param>
 internal sealed record HostMachine(string Proc, string HostProc, string Root, MountStates.Reader ReadFileSystem)
 {
-    /// <summary>The file of <see cref="PoolSizes"/>.</summary>
+    /// <summary>The path of the file in which <see cref="PoolSizes"/> stores the sizes of ZFS pools.</summary>
     public string? PoolSizesPath { get; init; }
 
     /// <summary>Where the platforms keep their records.</summary>

@@ -15,7 +15,7 @@ internal sealed class MemoryCheck(HostMachine machine, HostFiles files, TimeProv
     private readonly Queue<(long At, long Kills)> _recent = new();
     private DateTimeOffset _lookedAt;
     private long? _total;
-    private bool? _isInLxc; // lxcfs is mounted over /proc/meminfo
+    private bool? _isInLxc; // detected by the lxcfs mount over /proc/meminfo
 
     /// <param name="containerKilledAt">The time of the latest out-of-memory kill in a container. The counter includes
     /// such kills, so a recent one explains its increase since the last check.</param>

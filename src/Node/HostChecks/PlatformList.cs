@@ -33,8 +33,8 @@ internal static class PlatformList
     public static bool IsUnused(IServicePlatform platform, IEnumerable<IServicePlatform> all) =>
         all.Any(other => other.Kind == platform.Kind && other.HasConnected) && !platform.HasConnected;
 
-    /// <summary>Keeps only the options that the watcher uses, so that a reload that changes only the event lines does
-    /// not restart it.</summary>
+    /// <summary>Returns the platform for a Kubernetes cluster. It keeps only the options that the workload watcher
+    /// uses, so that changing other options does not restart it.</summary>
     private static PlatformSource FindCluster(string component, EventSourceOptions events)
     {
         var options = new EventSourceOptions

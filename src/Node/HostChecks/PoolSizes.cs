@@ -51,7 +51,7 @@ internal sealed class PoolSizes(string? path)
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            // The current sizes are used instead, as at a first start.
+            // Without the stored sizes, the current ones are used, as at a first start.
         }
 
         return sizes;
@@ -69,7 +69,7 @@ internal sealed class PoolSizes(string? path)
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            return false; // the check matters most on a full disk, and the next one tries again
+            return false; // the check must also work on a full disk; the next check tries to save again
         }
     }
 }

@@ -69,7 +69,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         }
 
         if (filter is null || !reading.HasNamesake) return filter;
-        // The name alone would find the lines of another project.
+        // Add the project's label, because the service name alone would also find the lines of another project.
         var label = ServiceOrigin.ProjectLabels.FirstOrDefault(
             name => counts.Labels.ContainsKey(new Label(name, reading.Project)));
         return label is null ? null : $"{filter} {CreateTerm(label, reading.Project)}";

@@ -125,7 +125,8 @@ internal sealed class AlertMerge
     private List<AlertRecord> JoinById(List<AlertRecord> own, List<AlertRecord> others)
     {
         var added = others.ToDictionary(alert => alert.Incident);
-        // The estimate of another writer's clock includes the delay of its message. A shared incident shows the error.
+        // Correct the offset between the two writers' clocks. Its estimate includes the delay of a message, and the
+        // firing time of an incident that both states have reveals that error.
         var clockErrors = new Dictionary<string, long>();
         foreach (var alert in own)
         {
@@ -153,7 +154,7 @@ internal sealed class AlertMerge
 
     private void Adopt(AlertRecord alert)
     {
-        // Otherwise a repetition would be due at once.
+        // Copy the times of the last notifications, so that the alert is not repeated to its receivers at once.
         foreach (var key in alert.Notified.Select(receiver => NotificationSchedule.GetKey(receiver, alert)))
         {
             if (_source.SentAt.TryGetValue(key, out var sentAt) && sentAt > _target.SentAt.GetValueOrDefault(key))
@@ -162,7 +163,7 @@ internal sealed class AlertMerge
 
         if (!IsFiring(alert)) return;
         alert.CountedElsewhereAt = _sourceSavedAt;
-        // Each state numbers the nodes in its own way.
+        // Translate the alert's set of nodes, because each state gives the nodes its own slot numbers.
         var slots = alert.Nodes;
         alert.Nodes = ByteString.Empty;
         foreach (var (id, node) in _source.Nodes.Where(node => NodeSet.Contains(slots, node.Value.Slot)))
@@ -172,10 +173,11 @@ internal sealed class AlertMerge
     /// <returns>The incidents of one key, of which only the last can be firing.</returns>
     private List<AlertRecord> JoinSeries(IEnumerable<AlertRecord> series)
     {
-        // An incident can end, and its successor fire, in the millisecond in which it has fired.
+        // Sort by firing time. An incident that ended in the millisecond in which it fired comes before its successor
+        // from that millisecond.
         var ordered = series.OrderBy(alert => (alert.FiredAt, alert.ResolvedAt != alert.FiredAt, alert.Incident));
         var incidents = new List<AlertRecord>();
-        var previous = new Dictionary<string, AlertRecord>(); // by severity
+        var previous = new Dictionary<string, AlertRecord>(); // the latest incident of each severity
         foreach (var alert in ordered)
         {
             var severity = AlertTracker.GetSeverity(alert);
@@ -200,7 +202,8 @@ internal sealed class AlertMerge
         incidents.RemoveAll(_outdated.Contains);
         foreach (var (alert, next) in incidents.Zip(incidents.Skip(1)).Where(pair => IsFiring(pair.First)))
         {
-            // The writers have sent different severities, and a receiver may show both.
+            // Supersede a firing alert that has a successor. The writers have sent different severities, and a receiver
+            // may show both.
             IncludePredecessor(alert);
             alert.Owed.Clear();
             alert.Owed.Add(alert.Notified);
@@ -215,10 +218,12 @@ internal sealed class AlertMerge
     /// one.</summary>
     private void JoinConcurrent(AlertRecord alert, AlertRecord earlier)
     {
-        // Both are outdated if two writers have already merged them, and each has kept a different one.
+        // Both records are marked as outdated if two writers have already merged them, and each has kept a different
+        // one. The later record is then kept.
         if (!_outdated.Remove(alert) && _outdated.Contains(earlier))
         {
-            // The outdated record's notifications are settled, but its end still resolves the alert that replaced it.
+            // Ignore the outdated record's notifications, but keep its end, which also resolves the alert that replaced
+            // it.
             if (IsFiring(earlier)) return;
             earlier.Notified.Clear();
             earlier.Owed.Clear();

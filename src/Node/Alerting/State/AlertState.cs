@@ -12,7 +12,8 @@ namespace Weir.Node.Alerting.State;
 /// do no I/O. On a writer that does not evaluate, it holds a replica. Thread-safe.</summary>
 internal sealed class AlertState
 {
-    /// <summary>With the hosts' own delay, a kill then loses at most 10 s of counts.</summary>
+    /// <summary>How often changes that are not urgent are saved. Together with the hosts' reporting delay, a kill then
+    /// loses at most 10 s of counts.</summary>
     private const long SaveEveryMs = 4000;
 
     private readonly Lock _gate = new();
@@ -23,7 +24,8 @@ internal sealed class AlertState
     private AlertMemory _memory;
     private RuleSet? _rules;
 
-    /// <summary>Null before the first round of a term.</summary>
+    /// <summary>Null until this node has evaluated, and again after it has stopped evaluating or the clock has
+    /// stepped.</summary>
     private Evaluator? _evaluator;
 
     private bool _hasNews;
@@ -115,7 +117,7 @@ internal sealed class AlertState
         }
     }
 
-    /// <returns>How long the next round can wait if nothing is reported; zero if it has work.</returns>
+    /// <returns>How long the next evaluation can wait if nothing is reported; zero if there is work to do.</returns>
     public TimeSpan GetRest(TimeSpan longest)
     {
         lock (_gate)
@@ -237,8 +239,8 @@ internal sealed class AlertState
         }
     }
 
-    /// <param name="isLast">This node's term as the evaluator is ending, and its successor must know until when it has
-    /// observed.</param>
+    /// <param name="isLast">This node is about to stop evaluating. The snapshot is saved at once, so that its successor
+    /// knows until when it was observing.</param>
     /// <param name="hasFailed">The last save has failed.</param>
     /// <returns>The snapshot if it is time to save it; otherwise null.</returns>
     public byte[]? TakeChanges(bool isLast = false, bool hasFailed = false)
@@ -285,7 +287,8 @@ internal sealed class AlertState
     /// writer.</param>
     public void MergeKinds(StoredKinds other, bool isSaved)
     {
-        if (other.Format > KindMemory.Format) return; // after a downgrade, the services learn again
+        // ignore a newer format after a downgrade; the kinds are learned again
+        if (other.Format > KindMemory.Format) return;
         lock (_gate)
         {
             var kinds = _memory.Kinds;

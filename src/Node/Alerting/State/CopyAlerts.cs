@@ -75,7 +75,7 @@ internal sealed class CopyAlerts
         }
     }
 
-    /// <returns>The alerts of the copies that are gone.</returns>
+    /// <returns>The open alerts of the duplicate writers that are no longer heard from.</returns>
     public List<AlertRecord> TakeAbandoned()
     {
         List<AlertRecord> abandoned = [];

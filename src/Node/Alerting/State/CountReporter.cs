@@ -33,7 +33,8 @@ internal sealed class CountReporter
     private bool _hasSourceNews;
     private volatile Fault? _uncounted;
 
-    /// <summary>Restores the counters, so that no line is missed between the start and the first order.</summary>
+    /// <summary>Restores the saved counters, so that no line is missed before the evaluator first contacts this
+    /// node.</summary>
     public CountReporter(
         LineCounting counting, IStateFile file, TimeProvider time, Func<string, NodeMessage, ValueTask<bool>> send)
     {
@@ -45,7 +46,8 @@ internal sealed class CountReporter
         counting.Restore(_saved);
     }
 
-    /// <summary>The id of the node that gave the last order; "" before the first.</summary>
+    /// <summary>The id of the evaluator that last sent a <see cref="CountOrder"/> to this node; "" before the
+    /// first.</summary>
     public string Evaluator { get; private set; } = "";
 
     public Fault? Fault => _file.Fault
@@ -102,7 +104,7 @@ internal sealed class CountReporter
 
     /// <summary>Sends a report if one is due.</summary>
     /// <param name="isLast">Sends and saves the last counts, after the sources have stopped.</param>
-    /// <returns>Whether there is nothing to do until the next count or order.</returns>
+    /// <returns>True if there is nothing to do until more lines are counted or the evaluator sends a message.</returns>
     public async Task<bool> ReportAsync(bool isLast)
     {
         var leftOut = _counting.CountEarlyLines();
@@ -114,7 +116,8 @@ internal sealed class CountReporter
         ByteString bytes;
         lock (_gate)
         {
-            // The first match of a short-form rule does not wait for the long gap of a large fleet.
+            // Report the first match of a short-form rule quickly, without waiting for the long report interval of a
+            // large fleet.
             var isUrgent = _hasSourceNews || pending.Exists(one => one.IsByArrival && !_reported.Contains(one.Id));
             var isRepeat = _unconfirmed is not null;
             var hasNews = isRepeat || pending.Count > 0 || _hasSourceNews;
@@ -131,7 +134,8 @@ internal sealed class CountReporter
             stored.Counters = _counters;
             if (isRepeat || isLast || _saved.Pending.Count > 0)
             {
-                stored.Unconfirmed = new CountReport(report) { ClockMs = 0 }; // or each repeat would change the file
+                // omit the clock, or each resend would change the file
+                stored.Unconfirmed = new CountReport(report) { ClockMs = 0 };
                 _counting.Save(stored);
             }
         }
@@ -150,7 +154,7 @@ internal sealed class CountReporter
         return report;
     }
 
-    /// <summary>Fills in what can change between the repeats of a report.</summary>
+    /// <summary>Sets the fields of a report that can change each time it is resent, such as the clock.</summary>
     private void Describe(CountReport report, bool isRepeat)
     {
         report.Digest = _counters.Digest;

@@ -55,7 +55,8 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
             IsFromEvaluator = isEvaluator, ClockMs = now, KindsGeneration = state.KindsGeneration,
         };
 
-        // The kinds are large and change rarely, so only a writer that lacks them gets them.
+        // Send the known kinds of errors only to writers that lack the current ones, because they are large and change
+        // rarely.
         HashSet<string> behind;
         lock (_gate) (behind, _behind) = (_behind, []);
         var isChanged = isEvaluator && header.KindsGeneration != _sentGeneration;

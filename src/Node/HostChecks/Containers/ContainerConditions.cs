@@ -26,7 +26,7 @@ internal static class ContainerConditions
         };
     }
 
-    /// <returns>Null if the container no longer counts.</returns>
+    /// <returns>The condition of a removed container; null if it should no longer be listed.</returns>
     public static ServiceCondition? DecideRemoved(EngineRecord record, ContainerRecord removed, long now)
     {
         if (OutageRules.IsTakenAsMeant(removed, now)) return null;

@@ -40,7 +40,8 @@ internal sealed class ContainerHistory(EngineRecord record)
                 return TakeExit(id, owner, classified, at);
             case ["health_status", var health]:
                 return TakeHealth(id, owner, health);
-            // Podman 4.3 sends the result of the previous check, so "starting" is no recovery.
+            // Ignore "starting". Podman 4.3 sends the result of the previous health check, so that value does not show
+            // a recovery.
             case ["health_status"] when message.FindAttribute(EventReader.HealthAttribute) != "starting":
                 return TakeHealth(id, owner, message.FindAttribute(EventReader.HealthAttribute));
             default:
@@ -79,7 +80,8 @@ internal sealed class ContainerHistory(EngineRecord record)
     private static HostReading CreateReading(List<IncidentRecord> incidents, long now)
     {
         var latest = incidents[^1];
-        // The kernel may have killed only a child process, so a kill is no condition of the service.
+        // Report an out-of-memory kill directly, not as an outage, because the kernel may have killed only a child
+        // process.
         if (latest.Check == HostCheck.Memory)
         {
             return new HostReading
@@ -133,7 +135,7 @@ internal sealed class ContainerHistory(EngineRecord record)
     {
         var wasUnhealthy = _unhealthy.Remove(id);
         var isCrash = exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory;
-        // Podman has no event "oom".
+        // Podman has no "oom" event, and marks the exit with an attribute instead.
         if (exit.Message.FindAttribute("oomKilled") == "true") Add(CreateIncident(HostCheck.Memory, id, owner, at));
         if (!isCrash) return wasUnhealthy;
         var crash = CreateIncident(HostCheck.Crashes, id, owner, at);

@@ -14,14 +14,15 @@ internal sealed record ListedContainer(ContainerListResponse Listed, InstancePar
         : Listed.State == "created" || Listed.GetExitCode() != Known?.ExitCode;
 }
 
-/// <summary>Joins the list of an engine with its record, without I/O.</summary>
+/// <summary>Combines a container engine's list of containers with the node's record of them, to describe each
+/// container. It does no I/O.</summary>
 internal sealed class ContainerListing
 {
     private readonly Dictionary<ServiceKey, ServiceVersion> _newest = [];
     private readonly HashSet<ServiceKey> _overdue;
 
-    /// <summary>The containers whose failure is why a service is down. They count even beside a newer one, as after
-    /// a rollback by hand.</summary>
+    /// <summary>The names of the containers whose failure has brought their service down. They count even if a newer
+    /// container exists, as after a manual rollback.</summary>
     private readonly HashSet<string> _causes;
 
     /// <summary>Why each overdue replacement container has not started, by container name.</summary>
@@ -38,7 +39,8 @@ internal sealed class ContainerListing
         _record = record;
         _now = now;
         _isPodman = isPodman;
-        // The list can be ahead of the events.
+        // Remove the recorded containers that are no longer listed, because their removal events may not have arrived
+        // yet.
         var removed = new RemovedContainers(record);
         foreach (var id in record.Containers.Keys.Except(all.Select(listed => listed.ID)).ToList())
             removed.Remove(id, now, isPodman);
@@ -155,7 +157,7 @@ internal sealed class ContainerListing
         }
 
         if (known is null || known.ExitAt == 0) return part;
-        // Docker forgets the exit code at the next start.
+        // Use the recorded exit code, because Docker forgets it when the container starts again.
         if (part.ExitCode.Length == 0) part.ExitCode = known.ExitCode;
         part.ExitAgeMs = Math.Max(0, _now - known.ExitAt);
         part.ExitReason = known.ExitReason;

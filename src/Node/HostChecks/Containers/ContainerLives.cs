@@ -62,7 +62,8 @@ internal sealed class ContainerLives(EngineRecord record)
 
         var gone = record.Containers.Keys.Except(look.Containers.Select(listed => listed.ID)).Except(_changed).ToList();
         foreach (var id in gone) Removed.Remove(id, look.At, _isPodman);
-        // The newest running container comes last, and so has the version of its service.
+        // Go through the list in reverse, so that the newest running container comes last and sets the version of its
+        // service.
         foreach (var listed in look.Containers.Reverse().Where(listed => !_changed.Contains(listed.ID)))
             TakeListed(listed, look);
         var hasReturned = record.Containers.Values.Any(container =>
@@ -257,7 +258,8 @@ internal sealed class ContainerLives(EngineRecord record)
         if (container.HasHealthCheck) ContainerShortfalls.NoteState(container, ContainerShortfalls.AwaitingHealth, at);
         ContainerShortfalls.NoteFirstCheck(container, details, at);
         if (container.FirstStartAt == 0) container.FirstStartAt = at;
-        // A container can log before the engine reports its start. A larger difference is that of two clocks.
+        // Use the container's own start time, because it can log before the engine reports the start. A delay of 10 s
+        // or more is taken as clock skew, and ignored.
         var delayMs = at - details?.GetStartedAt().ToUnixTimeMilliseconds();
         var startedAt = delayMs is > 0 and < EventDelayMsMax ? at - delayMs.Value : at;
         _services.NoteRunning(container, startedAt);
@@ -274,7 +276,8 @@ internal sealed class ContainerLives(EngineRecord record)
     {
         if (exit.IsCertainCrash) container.LacksRestartPolicy = !exit.HasRestartPolicy;
         var phase = exit.IsCertainCrash ? ContainerPhase.Crashed : ContainerPhase.Stopping;
-        // A server also exits with 0 and without a signal from the engine if systemd stops it in a shutdown.
+        // Only a short run that finishes counts as a job. A server also exits with 0, without a signal from the engine,
+        // if systemd stops it during a shutdown.
         var isJob = exit.Verdict == ExitVerdict.Finished && at - container.PhaseSince < JobMsMax;
         SetPhase(container, container.MayBeService() && !isJob ? phase : ContainerPhase.Ended, at);
         container.IsInCrashLoop = exit.HasRestartPolicy && CrashLoop.IsInWindow(container.ExitAt, at);
@@ -304,10 +307,10 @@ internal sealed class ContainerLives(EngineRecord record)
                 all.Remove(all.MinBy(known => known.Value.Phase != ContainerPhase.Ended).Key);
             container = new ContainerRecord { PhaseSince = now, CreatedAt = now };
             all[id] = container;
-            record.Removed.Remove(id); // its events are being replayed
+            record.Removed.Remove(id); // the container may be recorded as removed if its events are being replayed
         }
 
-        // Compose creates a replacement under a temporary name.
+        // Update the names each time, because Compose creates a replacement container under a temporary name.
         container.Kind = owner.Kind;
         container.Project = owner.Project;
         container.Service = owner.Service;

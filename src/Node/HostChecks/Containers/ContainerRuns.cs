@@ -13,8 +13,8 @@ internal static class ContainerRuns
     /// waits at least this long before a restart.</summary>
     private const long LateLineMsMax = 100;
 
-    /// <summary>A container can log before the engine reports its start, so its run counts from the previous exit. For
-    /// its first run, that is the exit of the container that it replaces.</summary>
+    /// <summary>Records the start of a container's run. It can log before the engine reports its start, so the run
+    /// counts from its previous exit. For its first run, that is the exit of the container that it replaces.</summary>
     public static void NoteStart(EngineRecord record, ContainerRecord container)
     {
         var previous = container.RunEndedAt;

@@ -11,8 +11,8 @@ internal static class ContainerShortfalls
 {
     public const string AwaitingHealth = "running (health: starting)";
 
-    /// <summary>Docker's <c>dead</c> is left out, because it says nothing about an exit. The last four are Podman's.
-    /// </summary>
+    /// <summary>Whether the rules understand this container state. Docker's <c>dead</c> is left out, because it says
+    /// nothing about an exit. The last four states are Podman's.</summary>
     public static bool IsKnownState(string? state) => state is "created" or "running" or "paused" or "restarting"
         or "removing" or "exited" or "configured" or "initialized" or "stopping" or "stopped";
 
@@ -23,7 +23,7 @@ internal static class ContainerShortfalls
     /// <summary>Records the pending state of a listed container. Call this after its phase was updated.</summary>
     public static void NoteListed(ContainerRecord container, ContainerListResponse listed, EngineLook look)
     {
-        // Without systemd's timers, Podman never runs a health check.
+        // Ignore Podman's health checks, because it never runs them without systemd's timers.
         if (!look.IsPodman && listed.State == "running") container.HasHealthCheck = GetHealth(listed).Length > 0;
         var isUnknown = !IsKnownState(listed.State) && container.Phase == ContainerPhase.Unexplained;
         var state = isUnknown || listed.State == "restarting" ? listed.State ?? "" : "";
@@ -49,7 +49,8 @@ internal static class ContainerShortfalls
         else if (container.PendingSince == 0 || container.PendingSince > at) container.PendingSince = at;
     }
 
-    /// <returns>All shortfalls, including those that have not yet lasted long enough to be a finding.</returns>
+    /// <returns>The containers that should work but do not, including those that have not been failing long enough to
+    /// be a finding.</returns>
     public static IEnumerable<Outage> List(EngineRecord record)
     {
         var wanted = record.Containers.Values.Where(container => container.MayBeService() && record.Expects(container));
@@ -70,7 +71,8 @@ internal static class ContainerShortfalls
         }
     }
 
-    /// <summary>A container does not become a finding before its first health check is overdue.</summary>
+    /// <summary>Returns since when a pending container counts as failing. The time is postponed so that its finding is
+    /// not due before its first health check is overdue.</summary>
     private static long GetFailingSince(ContainerRecord pending) => Math.Max(
         pending.PendingSince, pending.FirstCheckOverdueAt - (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds);
 

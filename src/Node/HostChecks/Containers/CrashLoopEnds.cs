@@ -19,7 +19,8 @@ internal static class CrashLoopEnds
     public static long? FindEnd(EngineRecord record, List<IncidentRecord> crashes)
     {
         var latest = crashes[^1];
-        // A script may take a project down after each crash, and one crash does not show how long it then waits.
+        // A removal ends the loop only after several crashes. A script may take a project down after each crash, and
+        // one crash does not show the pause before the next start.
         var changedAt = FindReplacement(record, latest) ?? (crashes.Count > 1 ? FindRemoval(record, latest) : null);
         if (changedAt is null) return null;
         return Math.Max(changedAt.Value, latest.At) + Math.Max(CrashLoop.RecentMs, GetLongestInterval(crashes));

@@ -24,7 +24,8 @@ internal static class EngineQueries
         this DockerEngine engine, IReadOnlyList<ContainerListResponse> containers, CancellationToken cancel)
     {
         if (engine.Kind != EngineKind.Podman) return;
-        // In this order, a container that turns unhealthy between the requests is in one of them.
+        // Ask for "starting" first, so that a container that turns unhealthy between the two requests is in one of the
+        // results.
         string[] results = ["starting", "unhealthy"];
         foreach (var result in results)
         {

@@ -198,7 +198,8 @@ internal sealed class EngineWatch : IServicePlatform
     {
         using var engine = Connect();
         await LookAsync(engine, isFirst: true, cancel);
-        // Podman keeps its events on disk, with one for each health check.
+        // At the first connection to Podman, replay only the events of the crash window. It keeps all events on disk,
+        // including one for each health check.
         if (engine.Kind == EngineKind.Podman && !_hasConnected) _latest = Math.Max(_latest, CrashWindowStart);
         // Polls are cancelled with the stream, because systemd's socket would queue a pending request for the next
         // engine process.
@@ -239,7 +240,7 @@ internal sealed class EngineWatch : IServicePlatform
             }
 
             if (isReplayed && sentAt < resumed) return;
-            // The clock of a remote engine can differ, so only a replay relies on it.
+            // Use the engine's timestamp only for replayed events, because the clock of a remote engine can differ.
             var at = UnixNanoseconds.ToTime(isReplayed ? Math.Min(sentAt, now) : now);
             bool needsDetails;
             lock (_gate) needsDetails = _lives.NeedsDetails(classified);
@@ -322,7 +323,7 @@ internal sealed class EngineWatch : IServicePlatform
         try
         {
             _isLookRequested = false;
-            // While Docker shuts down, it still serves the connections that are open, but accepts no new one.
+            // Use a new connection. While Docker shuts down, it still serves open connections, but accepts no new ones.
             using var engine = Connect();
             await LookAsync(engine, isFirst: false, cancel);
         }

@@ -6,7 +6,8 @@ namespace Weir.Node.HostChecks.Containers;
 /// <summary>Decides which services should be running and are not. It is pure.</summary>
 internal static class OutageRules
 {
-    /// <summary>After a boot, the services of a project can start one after another.</summary>
+    /// <summary>The limits on the wait for a project's services, which start one after another after a boot: the
+    /// longest gap between two starts, and the longest total time.</summary>
     private const long StartGapMsMax = 60_000, StartsMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>Whether a container that stopped around a shutdown has been reported for a day, after which the stop
@@ -23,7 +24,8 @@ internal static class OutageRules
         foreach (var service in containers.GroupBy(ContainerRecords.GetServiceKey))
         {
             if (service.Any(ContainerRecords.IsUp)) continue;
-            // If the last replica was stopped on purpose, an earlier crash of another is not why none runs.
+            // Judge the service by the container that changed last. If that one was stopped on purpose, another
+            // replica's earlier crash is not the cause.
             var last = service.MaxBy(container => (container.PhaseSince, container.HasFailed()))!;
             var outage = Decide(record, last, now);
             if (outage is not null) outages.Add(outage);
@@ -47,7 +49,8 @@ internal static class OutageRules
                     with { Condition = condition, FirstAt = last.ExitAt, LastAt = last.ExitAt };
             case ContainerPhase.FailedToStart:
                 return outage with { Condition = ServiceCondition.FailedToStart, IsAnnounced = record.Expects(last) };
-            // The services of a project are due at the same time, and so share a message.
+            // Wait until the project's services have had time to start. Their findings are then due together, and share
+            // a message.
             case ContainerPhase.Lost or ContainerPhase.ShutDown when !IsTakenAsMeant(last, now):
                 var dueAt = GetEndOfStarts(last.PhaseSince, ListStarted(record, last));
                 return outage with { Condition = ServiceCondition.NotBack, Since = dueAt };

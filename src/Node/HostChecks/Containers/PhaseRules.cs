@@ -7,7 +7,7 @@ namespace Weir.Node.HostChecks.Containers;
 /// <summary>Compares the record of one container with its state in the engine. It is pure.</summary>
 internal static class PhaseRules
 {
-    /// <summary>A stop was planned if the engine still answers this much later.</summary>
+    /// <summary>A container's stop counts as planned if the engine still responds this long after it.</summary>
     public const long ConfirmAfterMs = 10_000;
 
     /// <summary>In a shutdown of the host, containers stop at most this long after Weir.</summary>
@@ -35,7 +35,7 @@ internal static class PhaseRules
         var details = look.IsPodman ? null : look.Details.GetValueOrDefault(listed.ID);
         if (details.GetStartError().Length > 0) return ContainerPhase.FailedToStart;
         if (listed.State == "created") return WasUp(known) ? ContainerPhase.Ended : known.Phase;
-        // Only an exit that the node has seen can explain such a state.
+        // If the listed state is unknown to Weir, keep the recorded phase only if the node has seen the container exit.
         var hasSeenExit = !known.IsUp() && known.Phase != ContainerPhase.Created;
         if (!ContainerShortfalls.IsKnownState(listed.State) && known.Phase != ContainerPhase.Stopping)
             return hasSeenExit ? known.Phase : ContainerPhase.Unexplained;
@@ -43,10 +43,10 @@ internal static class PhaseRules
         var code = listed.GetExitCode();
         var finishedAt = details?.GetFinishedAt() ?? default;
         var hasEngineRestarted = look.IsFirst && WasUp(known) && details is not null && !HasSurvivor(look, finishedAt);
-        // This applies whatever the restart policy, because Docker treats any signal from `docker kill` as a manual
-        // stop.
+        // A container that Docker found dead at its own start is lost, whatever its restart policy, because Docker
+        // treats any signal from `docker kill` as a manual stop.
         if (hasEngineRestarted && known.Phase == ContainerPhase.Running && code == LostCode) return ContainerPhase.Lost;
-        // Docker would have started it again, unless somebody had stopped it.
+        // With these restart policies, Docker would have restarted the container, so somebody must have stopped it.
         var policy = details?.HostConfig?.RestartPolicy?.Name;
         if (policy == "always" || (policy == "unless-stopped" && !known.WasReloaded)) return ContainerPhase.Ended;
         var unwatchedMs = leftAt == 0 ? 0 : finishedAt.ToUnixTimeMilliseconds() - leftAt;
@@ -67,7 +67,8 @@ internal static class PhaseRules
         code switch
         {
             "" or "0" or "129" or "130" or "143" => ContainerPhase.Ended, // success, SIGHUP, SIGINT and SIGTERM
-            "137" when known.IsUp() && details?.State?.OOMKilled == false => ContainerPhase.Ended, // a slow stop
+            // killed because a requested stop took too long
+            "137" when known.IsUp() && details?.State?.OOMKilled == false => ContainerPhase.Ended,
             _ => ContainerPhase.Unexplained,
         };
 }

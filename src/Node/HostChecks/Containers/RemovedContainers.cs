@@ -25,7 +25,8 @@ internal sealed class RemovedContainers(EngineRecord record)
 
     private const int RemovedMax = 256;
 
-    /// <summary>The ids in the latest series of removals.</summary>
+    /// <summary>The ids of the failed containers that were just removed in quick succession, and may belong to a
+    /// prune.</summary>
     private readonly HashSet<string> _series = [];
 
     private long _lastRemovalAt;
@@ -58,7 +59,8 @@ internal sealed class RemovedContainers(EngineRecord record)
         if (at - _lastRemovalAt > RemovalGapMsMax) _series.Clear();
         _lastRemovalAt = at;
         _lastRemovalNs = removal.TimeNano ?? 0;
-        // After a start of Weir, the list shows a removal before its event is replayed.
+        // The container may already be recorded as removed: after Weir starts, the container list shows a removal
+        // before its event is replayed.
         if (!record.Removed.TryGetValue(id, out var removed)) return;
         removed.RemovedAt = at;
         _series.Add(id);

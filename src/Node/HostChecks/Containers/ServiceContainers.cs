@@ -45,7 +45,8 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
         if (details is null) return;
         part.Restarts = details.RestartCount;
         if (details.GetFinishedAt() > DateTimeOffset.UnixEpoch) part.ExitAgeMs = GetAgeMs(details.GetFinishedAt());
-        // Podman also keeps the errors of other commands in that field.
+        // Read the start error of an exited container only on Docker. Podman also stores the errors of other commands
+        // in that field.
         var isDocker = engine.Kind != EngineKind.Podman;
         if (part.State == "created" || (part.State == "exited" && isDocker))
         {

@@ -35,7 +35,8 @@ internal sealed class ServiceHistory(EngineRecord record)
         service.Version = version;
         if (before is null || Deploys.IsSame(before, version) || at <= service.Since) return;
         if (service.Deploys.Count >= Deploys.CountMax) service.Deploys.RemoveAt(0);
-        // The tasks of Swarm are recorded without their names.
+        // Record the service's other running containers as replaced. Swarm tasks are left out, because they have no
+        // recorded name.
         var others = record.Containers.Values.Where(other => other.GetServiceKey() == container.GetServiceKey())
             .Where(other => other.IsUp() && other.HasRun && other.Name != container.Name);
         service.Deploys.Add(new Deploy
@@ -52,7 +53,8 @@ internal sealed class ServiceHistory(EngineRecord record)
         var service = Find(container);
         if (service is null) return;
         service.LastExitAt = at;
-        // After a start of Weir, the list shows a deploy before the exit of the former container is replayed.
+        // Update the last deploy if this exit preceded it. After Weir starts, it can see a deploy in the container list
+        // before the old container's exit is replayed.
         var deploy = service.Deploys.LastOrDefault();
         if (at < deploy?.At) service.Deploys[^1] = new Deploy(deploy) { PreviousExitAt = at };
     }
@@ -100,7 +102,8 @@ internal sealed class ServiceHistory(EngineRecord record)
         foreach (var (key, service) in record.Services)
         {
             service.IsRetired |= service.RemovedAt > 0 && now - service.RemovedAt >= ReplacementWithinMs;
-            // This corrects a job that was mistaken for a server because its first run was interrupted.
+            // Forget the role of a retired server. It may be a job that was misclassified because its first run was
+            // interrupted.
             if (service.IsRetired && service.Role == ServiceRole.Server) service.Role = ServiceRole.Unknown;
             NoteEndOfReplaced(service, now);
             if (present.Contains(key)) service.RemovedAt = 0;
@@ -109,7 +112,8 @@ internal sealed class ServiceHistory(EngineRecord record)
                 service.Deploys.RemoveAt(0);
         }
 
-        // Containers without a project are mostly single runs, which must not displace the others.
+        // Forget the services without a project first. They are mostly one-off runs, which must not displace the
+        // others.
         var forgotten = record.Services.Where(known => known.Value.RemovedAt > 0)
             .OrderBy(known => known.Key.StartsWith('/')).ThenByDescending(known => known.Value.RemovedAt)
             .Where((known, rank) => rank >= RemovedMax || now - known.Value.RemovedAt >= Deploys.KeptMs).ToList();

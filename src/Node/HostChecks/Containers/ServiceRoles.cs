@@ -11,7 +11,8 @@ internal static class ServiceRoles
     {
         var service = record.FindService(container.GetServiceKey());
         if (service is null) return;
-        // The replicas of one broken release also end one after another, but Compose creates them together.
+        // A success counts as repeated only if the container was created after the previous success. The replicas of a
+        // broken release also end one after another, but are created together.
         container.FollowsSuccess = service.FinishedAt > 0 && container.CreatedAt >= service.FinishedAt;
         service.FinishedAt = container.ExitReason == "finished" ? container.ExitAt : 0;
         if (container.ExitReason == "stopped") service.StoppedVersion = container.Version;

@@ -8,7 +8,8 @@ internal static class CauseText
     private const int HeadLength = 90;
     private const int TailLength = HostCheckLimits.TextLengthMax - HeadLength - 1;
 
-    /// <summary>Leaves out the middle, because Docker and Kubernetes put the cause at the end.</summary>
+    /// <summary>Shortens a long message by leaving out its middle, because Docker and Kubernetes put the cause at the
+    /// end.</summary>
     public static string Shorten(string message)
     {
         if (message.Length <= HostCheckLimits.TextLengthMax) return message;

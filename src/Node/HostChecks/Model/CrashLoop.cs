@@ -22,7 +22,8 @@ internal static class CrashLoop
 
     public static int Count(IEnumerable<long> crashes, long now) => crashes.Count(at => IsInWindow(at, now));
 
-    /// <summary>A loop begins at the threshold, and lasts until the window has no crash.</summary>
+    /// <summary>Whether there is a crash loop. It begins when the crashes in the window reach the threshold, and lasts
+    /// until the window has no crash.</summary>
     /// <param name="crashes">The number of crashes within the window.</param>
     public static bool Holds(long crashes, bool hasBegun = false, long threshold = CrashesMin) =>
         crashes >= (hasBegun ? 1 : threshold);

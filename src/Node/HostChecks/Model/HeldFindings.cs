@@ -3,7 +3,8 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.HostChecks.Model;
 
-/// <summary>Writes and reads <see cref="ClusterReport.Held"/>.</summary>
+/// <summary>Writes and reads <see cref="ClusterReport.Held"/>: the hashes of the findings that must stay open, because
+/// no recovery is confirmed.</summary>
 internal static class HeldFindings
 {
     public static uint Hash(HostCheck check, ServiceKey service) => ServiceDigests.Hash($"{(int)check}/{service.Path}");

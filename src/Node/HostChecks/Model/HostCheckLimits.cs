@@ -8,7 +8,7 @@ internal static class HostCheckLimits
 
     public const int GapsMax = 20;
 
-    /// <summary>Characters of a name or a reason.</summary>
+    /// <summary>The length limit for a name or a reason in a report, in characters.</summary>
     public const int TextLengthMax = 250;
 
     /// <summary>Certificates that remain valid for more days than this are not reported.</summary>

@@ -76,7 +76,7 @@ internal static class ServiceJudge
 
     public static ServiceTrouble GetTrouble(InstancePart instance)
     {
-        // A mistyped `docker run` leaves such a container behind.
+        // An optional container that failed to start is no trouble, because a mistyped `docker run` leaves one behind.
         var isLeftover = instance.IsOptional && instance.Condition == ServiceCondition.FailedToStart;
         return isLeftover ? ServiceTrouble.None : Judge(instance.Condition).Trouble;
     }
@@ -134,7 +134,8 @@ internal static class ServiceJudge
 
     private static FindingRule? FindKnownCause(Outage outage) => (outage.Platform, outage.Condition) switch
     {
-        // The evaluator applies CrashLoop to this count, because it has the option container_crashes.
+        // A crash is reported without delay. The evaluator decides whether it is a crash loop, because it has the
+        // option container_crashes.
         (PlatformKind.Containers, ServiceCondition.Crashing) => new(FindingKind.Crashing, TimeSpan.Zero),
         (PlatformKind.Containers, ServiceCondition.Unhealthy) => new(FindingKind.Unhealthy, TimeSpan.Zero),
         (PlatformKind.Containers, ServiceCondition.Crashed or ServiceCondition.FailedToStart) =>

@@ -47,7 +47,7 @@ internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<Unit
             var required = await readAsync(name);
             if (required?.State == UnitState.Failed) return true;
             if (required?.IsUntried != true) continue;
-            // A device unit never has the state "failed": only the wait for it times out.
+            // Treat an untried device unit as failed. It never gets that state, because only the wait for it times out.
             if (name.EndsWith(".device", StringComparison.Ordinal)) return true;
             if (await HasFailedRequirementAsync(required, visited)) return true;
         }

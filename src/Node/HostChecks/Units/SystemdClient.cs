@@ -90,9 +90,9 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         for (var end = reader.ReadArrayStart(DBusType.Struct); reader.HasNext(end);)
         {
             var name = reader.ReadString();
-            reader.ReadStringAsSpan(); // its description
+            reader.ReadStringAsSpan(); // skip the unit's description
             units.Add(new LoadedUnit(name, LoadState: reader.ReadString(), ActiveState: reader.ReadString()));
-            // The rest of "ssssssouso". A path is encoded like a string.
+            // Skip the remaining fields of the D-Bus signature "ssssssouso". An object path is encoded like a string.
             for (var i = 0; i < 3; i++) reader.ReadStringAsSpan();
             reader.ReadUInt32();
             reader.ReadStringAsSpan();

@@ -13,7 +13,8 @@ internal sealed class SystemdSignals
     public const string ManagerInterface = Service + ".Manager";
     public const string PropertiesInterface = "org.freedesktop.DBus.Properties";
 
-    /// <summary>A reload can send two signals for each unit.</summary>
+    /// <summary>The capacity of the signal queue. It must hold a reload of systemd, which can send two signals for each
+    /// unit.</summary>
     private const int QueuedMax = 4 * UnitTable.UnitsMax;
 
     private readonly Channel<UnitSignal> _queue = Channel.CreateBounded<UnitSignal>(QueuedMax);
@@ -63,7 +64,7 @@ internal sealed class SystemdSignals
     private static Dictionary<string, VariantValue> ReadProperties(Message signal)
     {
         var reader = signal.GetBodyReader();
-        reader.ReadStringAsSpan(); // the interface
+        reader.ReadStringAsSpan(); // skip the interface name
         return reader.ReadDictionaryOfStringToVariantValue();
     }
 
@@ -98,7 +99,7 @@ internal sealed class SystemdSignals
     private void ReceiveJobEnd(Message signal)
     {
         var reader = signal.GetBodyReader();
-        reader.ReadUInt32(); // the job's number and path
+        reader.ReadUInt32(); // skip the job's number and path
         reader.ReadObjectPathAsString();
         var unit = reader.ReadString();
         if (IsWatched(unit)) Add(new UnitSignal.JobEnded(unit, reader.ReadString()));

@@ -26,7 +26,7 @@ internal readonly struct UnitAbsences(UnitRecord unit, UnitFacts status, UnitSet
     /// <summary>Records that a server has ended by itself, with a result that systemd counts as a success.</summary>
     public void NoteEnd()
     {
-        // The unit of a JVM often has SuccessExitStatus=143.
+        // Exit code 143 counts as SIGTERM. The unit of a JVM often declares it a success, with SuccessExitStatus=143.
         var wasKilled = status.WasKilled || status.ExitCode == UnitFacts.Terminated;
         if (!wasKilled && status.ActiveMs < ServerMsMin) return;
         var cause = wasKilled
@@ -41,10 +41,12 @@ internal readonly struct UnitAbsences(UnitRecord unit, UnitFacts status, UnitSet
 
     public void Update()
     {
-        // A job is a request to start or stop it, so `systemctl stop` dismisses an absence.
+        // A unit with a queued job is not left down, because a job is a request to start or stop it. So `systemctl
+        // stop` clears the record of an absence.
         var isLeftDown = status.State == UnitState.Inactive && !status.HasJob && setup.IsEnabled;
         var hasLoadError = setup.LoadError.Length > 0;
-        // systemd treats a unit file without ExecStart as a oneshot.
+        // Ignore the type of a unit that failed to load, because systemd treats a unit file without ExecStart as a
+        // oneshot.
         var mayBeServer = hasLoadError ? !setup.IsOnDemand : setup.IsServer;
         if (!isLeftDown || !mayBeServer || status.Run != unit.Absence?.Run) unit.Absence = null;
 

@@ -30,7 +30,8 @@ internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSe
     /// <summary>Updates the unit's downtimes. Call this after its phase was updated.</summary>
     public void Update()
     {
-        // Queuing a job does not change the state, which may be months old.
+        // For an inactive or failed unit, count from now. Queuing a job does not update the time of its last state
+        // change, which may be months ago.
         if (IsWanted) unit.Shortfall ??= new UnitDowntime { Since = status.IsDown ? now : GetChangeTime(status) };
         else unit.Shortfall = null;
         if (status.State == UnitState.Activating && unit.Shortfall?.IsInherited == true)

@@ -105,15 +105,16 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         var isOnDemand = triggers.Count > 0 || GetText("BusName").Length > 0;
         var canBeActivated = isOnDemand || Dependents.Any();
         var runtimeMs = GetNumber("RuntimeMaxUSec") / TimeSpan.MicrosecondsPerMillisecond;
-        // A unit with a timer can still be a server, whose start the timer only delays, and which never ends with a
-        // success.
+        // A unit with these settings is a server even if it has a timer. The timer then only delays its start, and it
+        // never finishes.
         var isServer = GetText("Restart") == "always" || GetText("Type") is "notify" or "notify-reload" or "dbus";
         var isMount = LoadedUnit.IsMount(GetText("Id"));
         var fileState = isMount ? "" : GetText("UnitFileState");
         var isTransient = TryGet("Transient", VariantValueType.Bool, out var transient) && transient.GetBool();
         return new UnitSetup
         {
-            // systemd generates a unit file for each line of fstab.
+            // A mount without a unit file was made at run time, because systemd generates a file for each line of
+            // fstab.
             IsTransient = isTransient || (isMount && GetText("FragmentPath").Length == 0),
             IsRemoved = GetText("LoadState") is "not-found" or "masked",
             LoadError = LoadError,

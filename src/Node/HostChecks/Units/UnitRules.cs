@@ -29,7 +29,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         if (status.State == UnitState.Failed && !IsKnownFailure && status.MayHaveBeenStopped(setup)) NoteStop();
         if (listed.IsBlocked && unit.Failure?.IsOfEarlierBoot != false) NoteFailure(Dependency, now);
         if (unit.MissingSince > 0) Absences.NoteBoot(listed.Omission);
-        // An end that Weir did not observe may have been a requested stop.
+        // Treat the unit as stopped if it ended while Weir was not watching, because that may have been a requested
+        // stop.
         if (unit.Phase == UnitPhase.Active && status.State == UnitState.Inactive) unit.Phase = UnitPhase.Stopped;
         ApplyChange();
         if (unit.Phase == UnitPhase.Stopped && unit.Failure is null) ForgetCrashes();
@@ -45,7 +46,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         if (status.State != UnitState.Inactive || status.HasJob) unit.HasExited = false;
         if (status.IsStoppingUnasked && unit.Phase == UnitPhase.Active)
             unit.HasExited = setup.IsServer;
-        // The dependency can be running again before a slow stop has ended.
+        // Remember a lost dependency until the unit starts again, because the dependency can be running again before a
+        // slow stop has ended.
         if (status.IsActive || status.State == UnitState.Activating) unit.HasLostDependency = false;
         if (unit.Phase == UnitPhase.Active && status.HasJob) unit.HasLostDependency |= setup.HasLostDependency;
         ApplyState();
@@ -99,7 +101,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
                 break;
             // While there is a job, only its result distinguishes a failed start from a requested stop.
             case UnitState.Failed when !status.HasJob && !IsKnownFailure:
-                // Before version 240, systemd can report the end of a stop job ahead of the state.
+                // Treat an exit after SIGTERM as a stop. Before version 240, systemd can report the end of a stop job
+                // ahead of the unit's state.
                 if (status.MayHaveBeenStopped(setup) && status.ExitCode == UnitFacts.Terminated) NoteStop();
                 else NoteFailedRun();
                 break;
@@ -129,9 +132,10 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private void NoteRestart()
     {
-        // systemd counts a restart when it queues the job.
+        // Exclude a restart that is already queued, because systemd counts it when it queues the job.
         unit.RestartsAtExit = status.HasJob ? Math.Max(unit.RestartsAtExit, status.Restarts - 1) : status.Restarts;
-        // The start of the next run clears the result before it changes the state.
+        // Ignore this status. When the next run starts, systemd resets the result to success before it changes the
+        // state.
         if (status.HasJob && status.Result == UnitFacts.Success) return;
         unit.WasBrief = status.Result == UnitFacts.Success && status.ActiveMs < CrashLoop.WorkMsMin;
         // Workers and gettys end with 0, and are restarted by design. So is a server that RuntimeMaxSec recycles.
@@ -152,7 +156,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
             return;
         }
 
-        // systemd passes through "failed" on its way to a restart.
+        // Discard the failure of this run, because systemd passes through "failed" on its way to a restart.
         if (unit.Failure?.FirstRun == status.Run) unit.Failure = null;
         EndRun(UnitPhase.Restarting);
         unit.RestartWait?.IsInherited = false;

@@ -9,14 +9,14 @@ internal sealed class UnitTable(SystemdRecord record)
 {
     public const int UnitsMax = 4096;
 
-    /// <summary>On a busy host, the first list can come this long after the node's start.</summary>
+    /// <summary>The longest time from the node's start to its first listing of the units, on a busy host.</summary>
     private const long FirstListMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
     private readonly Dictionary<string, UnitFacts> _statuses = [];
     private readonly Dictionary<string, UnitSetup> _setups = [];
 
-    /// <summary>When the node started. A failure between then and the first list is announced, while earlier ones are
-    /// only listed.</summary>
+    /// <summary>When the node started. A unit that fails between then and the first listing of units raises an alert,
+    /// while earlier failures are only shown.</summary>
     public long NodeStartedAt { get; init; }
 
     public SystemdRecord Record => record;
@@ -85,7 +85,8 @@ internal sealed class UnitTable(SystemdRecord record)
                 Observe(changed.Unit, changed.Status.CompleteRun(setup.Run), setup, now)?.ApplyChange();
                 break;
             case UnitSignal.JobEnded ended when setups.TryGetValue(ended.Unit, out var setup):
-                // systemd sends no change for a unit that it has just loaded, or is about to unload.
+                // Clear the job here, because systemd signals no change for a unit that it has just loaded, or is about
+                // to unload.
                 var status = GetStatus(ended.Unit) with { HasJob = false };
                 var rules = Observe(ended.Unit, status, setup, now);
                 rules?.ApplyJobEnd(ended.Result);
@@ -140,7 +141,8 @@ internal sealed class UnitTable(SystemdRecord record)
         RemoveIdle();
         foreach (var (_, unit) in Units)
         {
-            // The rules clear MissingSince again for a unit that runs, or that another unit can activate.
+            // Mark each unit that ran before the boot as missing. UnitRules clears the mark if it runs again, or if
+            // another unit can activate it.
             if (unit.Phase == UnitPhase.Active && !unit.HasTimer && !record.HasLeftEarly) unit.MissingSince = bootedAt;
             if (unit.Absence?.Kind == UnitAbsenceKind.Ended) unit.Absence = null;
             if (unit.Absence is not null) unit.MissingSince = bootedAt;
@@ -167,7 +169,7 @@ internal sealed class UnitTable(SystemdRecord record)
         var units = GetMap(name);
         if (!units.TryGetValue(name, out var unit))
         {
-            // A transient unit that has already ended looks like a removed one.
+            // Do not begin to watch a removed unit. It may be a transient unit that has already ended.
             if (setup.IsRemoved) return null;
             if (units.Count >= UnitsMax) RemoveIdle();
             if (units.Count >= UnitsMax)

@@ -18,7 +18,8 @@ internal sealed class UnitWatch : IServicePlatform
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SaveGapMin = TimeSpan.FromSeconds(1);
 
-    /// <summary>A stop of the node waits this long for systemd.</summary>
+    /// <summary>At shutdown, the node waits this long for systemd to say whether the host is shutting down
+    /// too.</summary>
     private static readonly TimeSpan LeaveTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -173,7 +174,8 @@ internal sealed class UnitWatch : IServicePlatform
             else units.Add(unit);
         }
 
-        // The kernel's id alone misses a soft reboot, and the reboot of a system container.
+        // The boot id combines the kernel's id with systemd's start time. The kernel's id alone misses a soft reboot,
+        // and the reboot of a system container.
         var kernel = (await File.ReadAllTextAsync("/proc/sys/kernel/random/boot_id", cancel)).Trim();
         var bootedAt = await systemd.GetBootTimeAsync(cancel);
         await systemd.EnsureRunningAsync(cancel);

@@ -21,7 +21,8 @@ internal sealed class AgentRules(ObjectKey daemonSet)
     public List<Fault> Review(Workload? agents, IEnumerable<NodeFacts> nodes, long now)
     {
         var pods = (agents?.Pods ?? []).ToLookup(pod => pod.Node);
-        // The DaemonSet's selector and tolerations can exclude nodes, and its status shows only how many pods it lacks.
+        // Report a node without an agent pod only if the DaemonSet lacks pods. Its selector and tolerations can exclude
+        // nodes on purpose.
         var lacksPods = agents?.Controller is null || agents.Controller.Wanted > pods.Count;
         var before = _lackingSince;
         _lackingSince = [];

@@ -13,8 +13,8 @@ internal enum Coverage : byte { None = 0, Pods = 1, Apps = 2, Batch = 4, All = P
 /// <param name="startedAt">When the node started. Jobs that failed earlier are listed, but not announced.</param>
 internal sealed class ClusterReview(ClusterTable table, long startedAt)
 {
-    /// <summary>The limit on held findings, which take 20 kB in each state of the node. Beyond it, all open findings
-    /// are held.</summary>
+    /// <summary>The limit on findings that a report lists individually as still open, which take 20 kB. Beyond it, the
+    /// report keeps all findings open.</summary>
     private const int HeldMax = 5000;
 
     private readonly List<string> _removed = [];
@@ -108,7 +108,8 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             Pod = trouble.Pod?.Key.Name ?? "",
             Node = trouble.Pod?.Node ?? "",
             WantedReplicas = workload.CountWanted(),
-            // A crashing pod without a readiness probe is ready for moments, which must not change the severity.
+            // Do not count recently crashed pods. Without a readiness probe, they are briefly ready, which must not
+            // change the severity.
             ReadyReplicas = workload.Pods.Count(pod =>
                 pod.IsLive && pod.IsReady && !pod.HasCrashedSince(now - CrashLoop.RecentMs)),
             IsOutOfMemory = trouble.Container?.LastExit?.IsOutOfMemory == true,

@@ -100,7 +100,8 @@ internal sealed class ClusterSession
         for (var attempts = 1; _id is null; attempts++)
         {
             await Task.Delay(IdRetries.Delay(attempts), _time, cancel);
-            // A starting API server forbids everything, so a 403 is trusted only after it has listed pods.
+            // Read the cluster's id only after pods have been listed. A starting API server forbids everything, so an
+            // earlier 403 cannot be trusted.
             if (KnowsPods) _id = await TryReadIdAsync(cancel);
         }
 

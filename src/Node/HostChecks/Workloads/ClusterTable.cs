@@ -37,7 +37,7 @@ internal sealed partial class ClusterTable
         {
             case Kinds.Pod:
                 _pods[key] = PodFacts.Read(key, json, _pods.GetValueOrDefault(key));
-                // Recorded at once, because StatefulSets and DaemonSets delete an evicted pod.
+                // Record an eviction at once, because StatefulSets and DaemonSets delete an evicted pod.
                 if (_pods[key].EvictedAt > 0) GetHistory(FindTopOwner(_pods[key])).Evictions.Note(_pods[key]);
                 return true;
             case Kinds.Node:
@@ -51,7 +51,7 @@ internal sealed partial class ClusterTable
             default:
                 var controller = ControllerFacts.Read(key, json);
                 _controllers[key] = controller;
-                // Recorded at once, because a Job can be deleted in the second in which it ends.
+                // Update the workload's history at once, because a Job can be deleted in the second in which it ends.
                 if (key.Kind != Kinds.ReplicaSet) GetHistory(FindTopOwner(key)).Note(controller, now);
                 return true;
         }
@@ -123,7 +123,8 @@ internal sealed partial class ClusterTable
         return null;
     }
 
-    /// <summary>A CronJob names each Job after its time, in minutes since the epoch.</summary>
+    /// <summary>Matches the suffix that a CronJob adds to the name of each Job: its scheduled time, in minutes since
+    /// the epoch.</summary>
     [GeneratedRegex("-[0-9]{8}$")]
     private static partial Regex ScheduleSuffix();
 

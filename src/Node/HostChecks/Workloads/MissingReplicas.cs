@@ -29,7 +29,7 @@ internal sealed class MissingReplicas
 
         var present = workload.Pods.FindAll(pod => pod.IsLive || pod.EndsAt > now || IsLeftOnLostNode(pod));
         var createdAt = workload.Pods.Select(pod => pod.CreatedAt).DefaultIfEmpty().Max();
-        // A new watcher takes the start time from the events.
+        // In the first review, take the start of the shortage from the events about rejected pods.
         var beganAt = _wasReviewed ? now : FindRejection(workload, now - PodTrouble.WarningAgeMsMax)?.FirstAt ?? now;
         _uncreatedSince = Advance(_uncreatedSince, LacksPods(workload, present, now), beganAt, createdAt);
 
@@ -49,7 +49,7 @@ internal sealed class MissingReplicas
         var reason = FindReplicaFailure(workload) ?? FindRejection(workload, createdAt)?.Message;
         if (reason is not null)
             return new Trouble(ServiceCondition.CannotStart, _uncreatedSince, $"a pod cannot be created: {reason}");
-        // A StatefulSet waits for the previous pod, and a Job for its next attempt.
+        // A missing pod can be normal: a StatefulSet waits for the previous pod, and a Job for its next attempt.
         var mayWait = workload.Pods.Count > 0 || workload.Controllers.Any(own => own.HasFailedAttempt || own.IsPaused);
         if (mayWait) return null;
         return new Trouble(ServiceCondition.CannotStart, _uncreatedSince, "Kubernetes has created no pod for it")
@@ -82,7 +82,7 @@ internal sealed class MissingReplicas
         if (workload.IsBatch)
             return workload.Controllers.Any(job => job.IsActiveJob && !present.Exists(pod => pod.Owner == job.Key));
         if (present.Count < workload.CountWanted()) return true;
-        // The old pods serve, and the rollout waits only for a new one that is rejected.
+        // A rollout also lacks pods if all old pods work, and the creation of a new one is rejected.
         return FindReplicaFailure(workload) is not null && present.TrueForAll(pod => pod.IsLive && pod.IsWorking(now));
     }
 

@@ -50,7 +50,8 @@ internal static class PodTrouble
             return new Trouble(ServiceCondition.Unschedulable, pod.UnschedulableSince, cause, pod);
         }
 
-        // A Job retries failed attempts, and reports by itself when it has finally failed.
+        // Ignore the crashes of a Job's pod. A Job retries failed attempts, and reports by itself when it has finally
+        // failed.
         var crash = pod.IsServer ? FindCrash(pod, now) : null;
         if (crash?.Condition == ServiceCondition.Crashing) return crash;
         return FindStartFailure(pod, warnings, now) ?? crash;
@@ -69,7 +70,7 @@ internal static class PodTrouble
     /// <returns>What Kubernetes says about a pod that is not ready, after a colon; "" if it says nothing.</returns>
     public static string Quote(PodFacts pod, List<WarningFacts> warnings)
     {
-        // Init containers come first, and the others wait for them.
+        // Quote the first unready container. Init containers are listed first, and the others wait for them.
         var container = pod.Containers.FirstOrDefault(known => !known.IsReady);
         if (container is null) return pod.Message.Length > 0 ? $": {pod.Message}" : "";
         if (container.Waiting.Length > 0) return $": container {container.Name} is waiting: {container.Waiting}";

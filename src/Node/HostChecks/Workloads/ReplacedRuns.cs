@@ -36,7 +36,8 @@ internal sealed class ReplacedRuns
         if (job?.Key != _run) _failure = null;
         _run = job?.Key;
         if (job is null) return;
-        // Its pods can be deleted before the watch of Jobs reports the replacement.
+        // Keep the known failure if the Job has no pods left. They can be deleted before the watch reports that the Job
+        // was replaced.
         var pods = workload.Pods.FindAll(pod => pod.Owner == job.Key && pod.Phase != PodPhase.Terminating);
         if (pods.Count > 0) _failure = pods.Select(pod => FindFailure(pod, workload)).LastOrDefault(Exists);
         else _failure ??= workload.Warnings.Find(warning => warning.IsAbout(job.Key, job.Uid))?.Message;

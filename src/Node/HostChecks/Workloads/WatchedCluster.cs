@@ -34,7 +34,7 @@ internal sealed class WatchedCluster
     {
         _context = context;
         _objectsMax = objectsMax;
-        // Kubernetes' times have whole seconds.
+        // Round the start time down, because Kubernetes' timestamps have whole seconds.
         _review = new ClusterReview(_table, context.StartedAt.ToUnixTimeSeconds() * TimeSpan.MillisecondsPerSecond);
         _agents = agents is null ? null : new AgentRules(agents.Value);
     }

@@ -69,12 +69,13 @@ internal sealed class WorkloadHistory
             return;
         }
 
-        // A paused Deployment rolls its changes out when it is resumed.
+        // Ignore changes to a paused Deployment, which rolls them out only when it is resumed.
         if (_deployed is not null && controller.IsPaused && controller.Key.Kind == Kinds.Deployment) return;
         var former = _deployed;
         _deployed = controller;
         if (former is null || former.Template.Hash == controller.Template.Hash) return;
-        // An upgraded API server adds new defaults to a template, but keeps its generation.
+        // A changed template with the same generation is no rollout. An upgraded API server adds new defaults in that
+        // way.
         if (former.Uid == controller.Uid && former.Generation == controller.Generation) return;
         _rollouts.Add(controller.Template.CreateDeploy(former.Template, controller.Key, now));
         _troublesBeforeRollout = _troubles;
@@ -131,7 +132,7 @@ internal sealed class WorkloadHistory
 
     private void AddCrashes(Workload workload)
     {
-        // The containers of a terminating pod are being killed.
+        // Skip terminating pods, because their containers are being killed on purpose.
         var crashed = workload.Pods.FindAll(pod => pod.Phase != PodPhase.Terminating && pod.HasCrashedSince(0));
         if (crashed.Count == 0) return;
         var seen =
@@ -155,7 +156,8 @@ internal sealed class WorkloadHistory
 
         foreach (var (revision, set) in sets)
         {
-            // The time of a rollback is not recorded, and an earlier rollout must not be mistaken for the latest.
+            // Discard the earlier rollouts at a rollback or a gap in the revisions. Its time is unknown, and an earlier
+            // rollout must not be mistaken for the latest.
             if (set.IsReused || !sets.TryGetValue(revision - 1, out var former)) _rollouts.Clear();
             else if (former.Template.Hash != set.Template.Hash)
                 _rollouts.Add(set.Template.CreateDeploy(former.Template, workload.Key, set.CreatedAt));

@@ -36,7 +36,8 @@ internal static class WorkloadInstances
         {
             Kind = crash.Exit.IsOutOfMemory ? ServiceEventKind.OutOfMemory : ServiceEventKind.Crash,
             Project = workload.Key.Namespace, Service = workload.Key.Name, Instance = crash.Pod,
-            // Kubernetes cuts the time to seconds, and the crash belongs after the last lines of that second.
+            // Kubernetes truncates the time to seconds. Use the end of that second, so that the crash is shown after
+            // its last lines.
             At = crash.Exit.At + TimeSpan.MillisecondsPerSecond - 1,
             ExitCode = crash.Exit.Code.ToString(CultureInfo.InvariantCulture),
         });

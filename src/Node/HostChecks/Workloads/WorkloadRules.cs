@@ -66,13 +66,14 @@ internal sealed class WorkloadRules(Workload workload, long now)
     {
         List<HostCheck> held = _live.Exists(pod => pod.Phase == PodPhase.Pending) ? [HostCheck.WorkloadStuck] : [];
         var failed = workload.History.FailedJob;
-        // The failed Job may have been deleted before this watcher started, and only a success ends its finding.
+        // Keep a JobFailed finding open until a run succeeds, because the failed Job may have been deleted before this
+        // watcher started.
         var lacksSuccess = workload.History.SucceededAt <= Math.Max(0, (_controller?.ScheduledAt ?? 0) - 1);
         if (failed is not null || lacksSuccess) held.Add(HostCheck.JobFailed);
         // A Job that was created again under its name has not failed yet.
         var isReplaced = workload.Key.Kind == Kinds.Job && failed?.Uid != _controller?.Uid;
         if (failed is not null && !isReplaced) troubles.Insert(0, DescribeFailure(failed));
-        // A new watcher has not seen the runs that were replaced.
+        // Likewise, keep a finding about replaced runs open, because a new watcher has not seen those runs.
         if (lacksSuccess && _controller?.ReplacesRuns == true) held.Add(HostCheck.WorkloadStuck);
         AddIfFound(troubles, workload.History.Replaced.Trouble);
         AddIfFound(troubles, FindStalledRun());
@@ -128,7 +129,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
             || _live.Exists(pod => !pod.IsReady && pod.Containers.Any(container => container.HasLooped(now)));
         if (IsOverdue && _controller!.IsObserved && !isInLoop)
         {
-            // The default deadline passes before an unschedulable pod is a finding of its own.
+            // Quote the first pod trouble as the reason, because the default deadline passes before an unschedulable
+            // pod is a finding of its own.
             var unready = _live.Where(pod => !pod.IsReady).MaxBy(pod => pod.CreatedAt);
             var reason = troubles.FirstOrDefault()?.Cause ?? _controller.Message;
             var cause = $"its rollout has passed its deadline (ProgressDeadlineExceeded): {reason}".TrimEnd(':', ' ');
@@ -213,7 +215,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
         return isLate ? own with { Condition = ServiceCondition.NoneReady } : own;
     }
 
-    /// <summary>Whether an eviction no longer fails a check. It does so for as long as a crash does.</summary>
+    /// <summary>Whether the trouble is an eviction that no longer fails <c>weir services --check</c>: it is over a
+    /// minute old, or its pod had an outdated template.</summary>
     private bool IsPast(Trouble trouble) => trouble.Pod?.EvictedAt > 0
         && (now - trouble.Pod.EvictedAt >= CrashLoop.RecentMs || workload.IsOutdated(trouble.Pod));
 

@@ -66,7 +66,7 @@ internal sealed class WorkloadWatch(EventSourceOptions options, PlatformContext 
     {
         var session = FindStarted();
         var id = session?.Id;
-        // A report without an id holds the open findings.
+        // While the cluster's id is unknown, send an empty report, which keeps the open findings from resolving.
         var cluster = new ClusterReport();
         if (id is not null) cluster = new ClusterReport(session!.Cluster.Review(session.Watches).Report) { Id = id };
         var report = new HostReport { Clusters = { cluster } };

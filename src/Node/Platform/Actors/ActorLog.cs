@@ -57,7 +57,7 @@ internal sealed class ActorLog : MinimalLogger
         }
         catch (FormatException) when (said.Message is LogMessage unfit)
         {
-            return unfit.Format; // this runs on the logging thread, which must not fail because of a bad format
+            return unfit.Format; // log the raw format string, because the logging thread must not fail on a bad format
         }
     }
 }

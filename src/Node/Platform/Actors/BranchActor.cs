@@ -7,8 +7,8 @@ namespace Weir.Node.Platform.Actors;
 /// <param name="depth">The number of branches above this one; 0 for the agent.</param>
 internal sealed class BranchActor(int depth) : UntypedActor
 {
-    // Actor names only serve readers of Akka's log. Long names keep their end, which is the most telling part of a
-    // file's path.
+    // The length limit for actor names, which only appear in Akka's log. Long names keep their end, the most telling
+    // part of a file's path.
     private const int NameLengthMax = 48;
 
     private readonly Dictionary<string, (IActorRef Actor, int Loops)> _branches = [];

@@ -9,7 +9,7 @@ namespace Weir.Node.Platform.Actors;
 /// has, so a successor never overlaps it.</summary>
 internal sealed class LoopActor(LoopRun run) : UntypedActor
 {
-    // Akka rejects a backoff of zero.
+    // The minimum restart delay, because Akka rejects a backoff of zero.
     private static readonly TimeSpan DelayLeast = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Tells the supervisor to start no further run. The loop itself is stopped through its cancellation
@@ -53,7 +53,7 @@ internal sealed class LoopActor(LoopRun run) : UntypedActor
                 break;
             case Ended { Loop: var loop }:
                 var fault = FaultOf(loop);
-                // A long healthy run earns a fresh budget of restarts, a crash loop does not.
+                // Reset the restart limit at the first fault after a long healthy run. A crash loop does not reset it.
                 if (run.Faulted(fault) == 1) Context.Parent.Tell(BackoffSupervisor.Reset.Instance);
                 ExceptionDispatchInfo.Throw(fault);
                 break;

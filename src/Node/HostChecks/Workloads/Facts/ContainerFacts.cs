@@ -149,7 +149,8 @@ internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning,
         if (IsBackingOff) return LastExit?.IsCrash != false;
         if (Crashes.Count == 0) return false;
         var recent = CrashLoop.Count(Crashes.Select(crash => crash.At), now);
-        // During a back-off, the status can stay "terminated" with only the last two exits.
+        // Count one more crash for a container that has restarted repeatedly. During a back-off, its status can stay
+        // "terminated" and show only the last two exits.
         var unseen = IsCrashed && Restarts > 1 ? 1 : 0;
         return CrashLoop.Holds(recent + unseen);
     }

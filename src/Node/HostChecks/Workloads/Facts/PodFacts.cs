@@ -9,7 +9,8 @@ internal enum PodPhase : byte { Pending, Running, Succeeded, Failed, Terminating
 /// Times are milliseconds since the epoch.</summary>
 internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, PodPhase Phase)
 {
-    /// <summary>The kubelet's first status of a pod has "not ready" within this time of the start.</summary>
+    /// <summary>The kubelet first reports a pod as not ready within this time after the pod's start. A later transition
+    /// shows that the pod was ready in between.</summary>
     private const long FirstStatusMsMax = 3000;
 
     private const int DefaultGraceSeconds = 30;
@@ -191,8 +192,8 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
         foreach (var status in main)
         {
-            // A pod with two workers is unready whenever one of them is between runs, so its readiness says little
-            // about the other.
+            // In a pod with several containers, assume that one without a readiness probe was ready. The pod is unready
+            // whenever any of them is between runs.
             var isTakenAsReady = WasReady && main.Count > 1 && !json.Find("spec").ListItems("containers").Exists(spec =>
                 spec.ReadText("name") == status.ReadText("name") && spec.Find("readinessProbe").IsObject());
             var own = isTakenAsReady ? place with { ReadyUntil = long.MaxValue } : place;

@@ -15,7 +15,8 @@ internal sealed record PodTemplate(ulong Hash, string[] Images)
         var hash = new XxHash64();
         var spec = template.Find("spec");
         if (spec.IsObject()) hash.Append(JsonMarshal.GetRawUtf8Value(spec));
-        // A Deployment adds the label to each ReplicaSet, and `kubectl rollout restart` sets the annotation.
+        // Leave two values out of the hash: the label that a Deployment adds to each ReplicaSet, and the annotation
+        // that `kubectl rollout restart` sets.
         Append(hash, template.Find("metadata").Find("labels"), ignored: "pod-template-hash");
         Append(hash, template.Find("metadata").Find("annotations"), ignored: "kubectl.kubernetes.io/restartedAt");
         var containers = spec.ListItems("containers").Concat(spec.ListItems("initContainers"));

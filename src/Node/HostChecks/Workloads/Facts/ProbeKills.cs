@@ -48,7 +48,8 @@ internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
         var prompt = failures.Find(failure => IsJustBefore(failure, exit, PromptMsMax));
         if (prompt is not null) return prompt.Message;
 
-        // A startup probe also fails at the beginning of every good run.
+        // Ignore startup probe failures if the run became ready, because that probe also fails at the beginning of a
+        // good run.
         var suspects = failures.FindAll(failure => failure.Probe == ProbeKind.Liveness || !exit.WasReady);
         var count = suspects.Sum(failure => (long)failure.Count);
         if (count < FailureThreshold) return null;

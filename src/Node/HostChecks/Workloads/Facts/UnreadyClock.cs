@@ -10,7 +10,7 @@ internal readonly record struct UnreadyClock(long Since, long LeadMs)
 {
     private const long RecoveryMsMin = TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>Caps the lead, so that after a long outage a pod that is mostly ready soon counts as
+    /// <summary>The cap on <see cref="LeadMs"/>, so that after a long outage a pod that is mostly ready soon counts as
     /// recovered.</summary>
     private const long LeadMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
@@ -21,7 +21,8 @@ internal readonly record struct UnreadyClock(long Since, long LeadMs)
     public static UnreadyClock Follow(PodFacts? before, PodFacts pod)
     {
         var restarted = new UnreadyClock(pod.IsReady ? 0 : pod.ReadinessSince, 0);
-        // A new watcher cannot yet distinguish a brief recovery from a lasting one.
+        // A pod that is ready when first seen must stay ready for the full recovery time, because it may be recovering
+        // only briefly.
         if (before is null) return pod.IsReady ? restarted with { LeadMs = RecoveryMsMin } : restarted;
         var clock = before.Unready;
         var elapsedMs = pod.ReadinessSince - before.ReadinessSince;

@@ -62,7 +62,8 @@ internal sealed partial record WarningFacts(ObjectKey About, string Reason, stri
 
     public bool IsAbout(ObjectKey key, string uid) => About == key && (Uid.Length == 0 || Uid == uid);
 
-    /// <summary>The kubelet names the probe only in its message, which may have a prefix for combined events.</summary>
+    /// <summary>Finds the kind of probe in an event's message, the only place where the kubelet names it. The message
+    /// may have a prefix for combined events.</summary>
     private static ProbeKind FindProbe(string message) => Array.Find(
         Enum.GetValues<ProbeKind>(), kind => message.Contains($"{kind} probe failed", StringComparison.Ordinal));
 
