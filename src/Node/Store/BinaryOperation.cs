@@ -3,7 +3,8 @@ using Weir.Routing.Expressions.LogQl;
 namespace Weir.Node.Store;
 
 /// <summary>Evaluates one binary operator. Series are matched at each step, among those that have a value.</summary>
-/// <param name="reserve">Asked for each series by which the result outgrows its operand.</param>
+/// <param name="reserve">Called with the number of steps before each series beyond the operand's count is added, to
+/// enforce the query's limits.</param>
 internal sealed class BinaryOperation(BinaryQuery query, int steps, Action<int> reserve)
 {
     private readonly VectorMatching _matching = query.Matching;
@@ -77,7 +78,7 @@ internal sealed class BinaryOperation(BinaryQuery query, int steps, Action<int> 
         }
     }
 
-    /// <returns>By matching labels, the series that has a value at each step.</returns>
+    /// <returns>For each set of matching labels, the series that has a value at each step.</returns>
     private Dictionary<string, StoreSeries?[]> Index(IReadOnlyList<StoreSeries> series, bool mustBeUnique)
     {
         var index = new Dictionary<string, StoreSeries?[]>(StringComparer.Ordinal);

@@ -12,7 +12,7 @@ internal sealed class ErrorTotalsCache
     /// that.</summary>
     private const int TotalsMax = 200_000;
 
-    /// <summary>The memory overhead of one run, measured in totals.</summary>
+    /// <summary>The memory overhead of one cached <see cref="PartRun"/>, as an equivalent number of totals.</summary>
     private const int RunCost = 4;
 
     private readonly Lock _gate = new();

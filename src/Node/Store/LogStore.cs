@@ -16,8 +16,8 @@ internal sealed class LogStore : IDisposable
     /// <summary>The default size limit of the store's files: 1 GiB.</summary>
     public const long BytesMaxDefault = 1L << 30;
 
-    /// <summary>How many parts one push may merge or remove on a full disk, in addition to those needed for its own
-    /// size.</summary>
+    /// <summary>The base limit on attempts to free space for one push on a full disk. A large push gets one more for
+    /// each block of its size.</summary>
     private const int RoomAttemptsMin = 16;
 
     /// <summary>The gap factor of <see cref="GarbagePace"/> once the label cache overflows. Uncached labels become

@@ -31,7 +31,8 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         _log = log;
         _time = time;
         store.Catalog.NeedsWork += _needsWork.Set;
-        // Pushes from other senders bypass the spool, whose commits otherwise pace garbage collection.
+        // Check after each push whether a garbage collection is due. Normally the spool's commits do that, but pushes
+        // from other senders bypass the spool.
         store.Catalog.Added = new GarbagePace(time).Look;
         var supervisor = parent.CreateChild("store", "loop");
         _running = Task.Run(() => supervisor.RunAsync(RunAsync, RestartPolicy.Forever, _stop.Token));

@@ -43,7 +43,8 @@ internal sealed class MaintenanceStep(string task, Func<bool> tryWork, Func<long
             Failure = failure;
             Failures++;
             _failedAt = getNow();
-            // A lock of another program is found before any work is done, so frequent attempts cost nothing.
+            // Do not back off if another program has locked the database. That is found before any work is done, so
+            // frequent attempts cost nothing.
             _delay = failure is DatabaseException { IsBusy: true }
                 ? DelayMin : new Backoff(DelayMin, DelayMax).Delay(Failures);
             CleanUp?.Invoke();

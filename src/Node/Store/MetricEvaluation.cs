@@ -28,7 +28,8 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
     {
         RangeQuery { Function: "absent_over_time" } range => EvaluateAbsence(range, steps),
         RangeQuery range => EvaluateRange(range, steps),
-        // With | json, each line may have labels of its own. These two cases create no series for each such line.
+        // The next two cases aggregate while they read. With | json, each line may have labels of its own, and would
+        // otherwise become a series.
         AggregateQuery { Inner: RangeQuery range } outer when CanGroupLines(outer, range) =>
             EvaluateRange(range with { By = outer.By ?? [], IsWithout = outer.IsWithout }, steps),
         AggregateQuery { Inner: RangeQuery { IsUnwrapped: true } range } outer

@@ -11,7 +11,8 @@ internal sealed class PartRun
     private const int PartsTypical = 16;
     private const int PartsMax = 48;
 
-    /// <summary>The lines of one entry are joined across at most this many parts on each side of a run.</summary>
+    /// <summary>The limit on parts before and after a run that are read for the remaining lines of its multi-line
+    /// entries.</summary>
     private const int NeighboursMax = 16;
 
     private readonly List<StorePart> _all;

@@ -7,7 +7,7 @@ namespace Weir.Node.Store;
 /// <summary>The streams that one query selects, and its access to their parts. Not thread-safe.</summary>
 internal sealed class PartSelection : IDisposable
 {
-    /// <summary>The limit on streams whose selection is cached, about 0.5 MB.</summary>
+    /// <summary>The limit on streams for which the filter's decision is cached, about 0.5 MB.</summary>
     private const int DecisionsMax = 17_000;
 
     private readonly LogStore _store;
@@ -85,7 +85,8 @@ internal sealed class PartSelection : IDisposable
 
     public bool Needs(StorePart part) => Reader.MayHave(part, Needs);
 
-    /// <summary>Enters a part, and checks its streams and its words.</summary>
+    /// <summary>Makes a part the current one, and checks whether it has a selected stream and the required
+    /// words.</summary>
     /// <returns>False if the part cannot have a matching line.</returns>
     public bool TryEnter(StorePart part)
     {
@@ -96,7 +97,7 @@ internal sealed class PartSelection : IDisposable
             : Reader.MayHave(part, Has) && Reader.MayHave(part, Streams.Required);
     }
 
-    /// <summary>Reads the part that was entered.</summary>
+    /// <summary>Reads the lines of the current part, after <see cref="TryEnter"/>.</summary>
     /// <returns>A <c>PushRequest</c> that is valid until the next call. Empty if the part lacks a required
     /// text.</returns>
     public ReadOnlySpan<byte> Read(StorePart part, long from, long to)
@@ -130,7 +131,8 @@ internal sealed class PartSelection : IDisposable
             _filter, () => Known.Rows.Where(stream => (_tenant is null || stream.Tenant == _tenant) && Has(stream)));
     }
 
-    /// <returns>The sources that have a wanted pod in the part; null if all selected ones have to be read.</returns>
+    /// <returns>The <see cref="EntrySource"/> keys of the streams that have a wanted pod in the part; null if all
+    /// selected streams have to be read.</returns>
     private HashSet<ulong>? FindSourcesOfPods(StorePart part)
     {
         if (!Streams.DependsOnPod || Reader.ReadGroups(part) is not var (streams, groups)) return null;

@@ -66,7 +66,8 @@ internal sealed class QueryGate(TimeProvider time)
         }
         finally
         {
-            _turns.Release(); // the lines have been read, so a slow client blocks no other query
+            // release the slot before the response is written, so that a slow client blocks no other query
+            _turns.Release();
         }
 
         await writing;

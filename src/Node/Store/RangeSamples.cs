@@ -49,7 +49,7 @@ internal sealed class RangeSamples(
 
     private StoreSeries Join(SampleGroup group)
     {
-        // The sum of a single series is that series.
+        // Without an outer aggregation, use "sum", which returns a single series unchanged.
         var join = new SeriesJoin(outer?.Function ?? "sum", steps.Count);
         // A stable sort keeps the order of lines with the same time.
         var samples = group.Samples.OrderBy(sample => (sample.Series, sample.At)).ToArray();

@@ -6,11 +6,11 @@ namespace Weir.Node.Store;
 /// stay in the <see cref="StoreReserve"/>. Not thread-safe.</summary>
 internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHistory)
 {
-    /// <summary>After a start, the labels of all blocks are read. A step reads about this many streams, which takes as
-    /// long as one merge.</summary>
+    /// <summary>The number of streams whose labels one step reads to compute the weights after a start. That takes
+    /// about as long as one merge.</summary>
     private const int WeighedPerStepMax = 20_000;
 
-    // By tenant, the last push that the weights include.
+    // By tenant, the id of the last push that the stream weights include.
     private readonly Dictionary<string, long> _weighed = new(StringComparer.Ordinal);
 
     /// <summary>The weights of the streams. They are created at the first eviction, when it is known how much content
@@ -23,7 +23,7 @@ internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHisto
     public static long GetEnd(StorePart part, long now) =>
         part.Newest <= now ? part.Newest + 1 : Math.Min(part.Oldest, now);
 
-    /// <summary>Evicts from one part, or weighs some parts.</summary>
+    /// <summary>Evicts lines from one part, or first adds some parts to the stream weights.</summary>
     /// <param name="now">The current time, in ns since the epoch.</param>
     /// <returns>False if there was nothing to do.</returns>
     public bool TryStep(List<StorePart> parts, Func<PartRewriter> getRewriter, long now)
@@ -34,7 +34,8 @@ internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHisto
         if (reserve.IsOverfull)
         {
             var largest = reserve.ListLargest();
-            // A damaged block takes space without having any stream.
+            // If no stream is too large, evict the oldest reserved part, because a damaged block takes space without
+            // having any stream.
             var part = largest.Count == 0 ? parts.First(other => other.IsReserved) : reserve.FindOldest(largest);
             if (part is not null)
                 Evict(part, stream => largest.Count == 0 || largest.Contains(stream), getRewriter(), now);

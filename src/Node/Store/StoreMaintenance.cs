@@ -152,7 +152,8 @@ internal sealed class StoreMaintenance : IDisposable
         lock (_gate)
         {
             if (_compaction.Discard()) return true;
-            // With enough free pages, it is the log that has no room for the push.
+            // If the database has enough free pages, it is the write-ahead log that lacks room, and removing lines
+            // would not help.
             if (_catalog.Measure().FreeBytes > 2L * bytes + PushOverheadBytes || _catalog.Bytes < bytes) return false;
             try
             {
@@ -160,7 +161,8 @@ internal sealed class StoreMaintenance : IDisposable
             }
             catch (DatabaseException)
             {
-                // A small segment shares its pages with others, so its block can need new ones.
+                // Evict instead. A merge can fail on a full disk, because a small segment shares its pages with others,
+                // so its block needs new ones.
             }
 
             var oldest = _catalog.List().MinBy(part => part.LastPush);
@@ -175,7 +177,8 @@ internal sealed class StoreMaintenance : IDisposable
     {
         var parts = _catalog.List();
         Volatile.Write(ref _expiredBefore, before);
-        // Old lines that arrive later wait for the next call, or each of their pushes would become a block.
+        // Expire only the parts that exist now. Old lines that arrive later wait for the next call, or each of their
+        // pushes would become a block.
         var lastPart = parts.Count == 0 ? 0 : parts[^1].FirstPush;
         Volatile.Write(ref _expiringPush, Math.Max(lastPart, _expiringPush));
         if (parts.Exists(part => part.Oldest < before)) _catalog.RequestWork();
@@ -261,7 +264,7 @@ internal sealed class StoreMaintenance : IDisposable
         }
         catch (DatabaseException failure) when (failure.IsDamage)
         {
-            // Without eviction, the store could accept no more pushes.
+            // Mark the file for replacement, because without eviction the store could accept no more pushes.
             _catalog.UseFile(file => file.IsUnwritable = true);
             throw;
         }
@@ -284,7 +287,8 @@ internal sealed class StoreMaintenance : IDisposable
                 return true;
             }
 
-            // Most blocks expire as a whole within an hour. Only one with late lines is worth rewriting.
+            // Rewrite only a block with lines that are over an hour past the cutoff. Most blocks expire as a whole
+            // within that hour.
             if (part.Oldest < keptFrom - StoreLimits.Hour && CanRebuild(part)) late ??= part;
         }
 
@@ -308,7 +312,7 @@ internal sealed class StoreMaintenance : IDisposable
 
     private bool TryRecover()
     {
-        // Recovered lines do not count as late arrivals, so they can expire at once.
+        // Let recovered lines expire at once, instead of waiting for the next call of Expire.
         Volatile.Write(ref _expiringPush, Math.Max(_expiringPush, _recovery.Loss.RecoversBefore));
         return _recovery.TryRecover();
     }

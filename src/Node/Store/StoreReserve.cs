@@ -31,7 +31,7 @@ internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
             part is StoreBlock && part.LastPush >= firstPush && wanted.Overlaps(catalog.ReadLabels(part).Streams));
         foreach (var stream in streams)
         {
-            if (oldest is null) stream.Reserved = null; // its blocks were damaged
+            if (oldest is null) stream.Reserved = null; // no readable block has the stream any more
             else stream.Reserved!.FirstPush = Math.Max(stream.Reserved.FirstPush, oldest.FirstPush);
         }
 

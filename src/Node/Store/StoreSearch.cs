@@ -115,7 +115,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         }
     }
 
-    /// <returns>The groups that can have matching lines; null if the part has no summary.</returns>
+    /// <returns>The summary's groups of lines that can match the query; null if the part has no summary.</returns>
     private static (StreamRow[] Streams, List<LineGroup> Groups)? FindGroups(
         StorePart part, LineQuery query, PartSelection selection)
     {
@@ -202,7 +202,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
                 starts[stream.Row] = Math.Max(keptFrom, reserved.From);
         }
 
-        // Reserved pushes stay in the head until they are merged.
+        // Add the streams of reserved pushes that have not been merged into blocks yet.
         var segments = store.List(query.Tenant, keptFrom, long.MaxValue).OfType<HeadSegment>();
         foreach (var segment in segments.Where(segment => segment.IsReserved))
         {

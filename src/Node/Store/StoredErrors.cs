@@ -28,7 +28,8 @@ internal sealed class StoredErrors : IDisposable
     private readonly Dictionary<SummarizedKind, ErrorTotal> _sums = [];
     private readonly Dictionary<SummarizedKind, ErrorTotal> _ofRun = [];
 
-    // Reads all errors of a run for the cache, whatever the query selects.
+    // A second reader without a filter. It reads all errors of a run of parts for the cache, whatever the query
+    // selects.
     private StoredErrors? _unfiltered;
 
     public StoredErrors(LogStore store, LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel)
@@ -92,7 +93,8 @@ internal sealed class StoredErrors : IDisposable
         sum = sum.Add(total);
     }
 
-    /// <summary>Uses the cache for a run that lies wholly in the period.</summary>
+    /// <summary>Adds the cached error totals of a run of parts that lies wholly in the period. Returns false if the run
+    /// has to be read instead.</summary>
     private bool TryAddTotals(PartRun run)
     {
         if (_query.ErrorDetail != ErrorDetail.Totals || _kinds.IsFull || ReadsText) return false;
@@ -109,7 +111,8 @@ internal sealed class StoredErrors : IDisposable
             _unfiltered._selection.Enter(run.ListWithNeighbours());
             _unfiltered.ReadRun(run);
             _unfiltered.FlushSums();
-            // Where nearly every error has its own kind, the totals would be as large as the entries.
+            // Do not cache totals if nearly every error has its own kind, because they would be as large as the
+            // entries.
             if (_kinds.IsFull) return false;
             totals = [.. _ofRun];
             _store.ErrorTotals.Add(signature, _least, _kinds, totals);
@@ -166,7 +169,7 @@ internal sealed class StoredErrors : IDisposable
     /// <returns>False if the lines have to be read.</returns>
     private bool TryReadSummary(StorePart part)
     {
-        // The summary of a damaged block still proves that an error is not new.
+        // Use the summary of a damaged block only for totals, where it still proves that an error is not new.
         if (part.HasLostLines && _query.ErrorDetail != ErrorDetail.Totals) return false;
         if (_selection.Reader.ReadSummary(part, Section.Errors) is not var (block, content)) return false;
         using (content)

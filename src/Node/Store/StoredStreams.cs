@@ -13,7 +13,7 @@ internal sealed class StoredStreams(LogStore store)
     /// store keeps in memory.</returns>
     public (List<StreamRow> Streams, bool IsComplete) SampleServices(long from)
     {
-        // The head comes first, so that a merge in between hides no stream.
+        // Read the unmerged pushes before the blocks, so that a merge in between hides no stream.
         var segments = store.List(null, from, long.MaxValue).OfType<HeadSegment>();
         var streams = segments.SelectMany(segment => store.Catalog.ReadLabels(segment).Streams).ToHashSet();
         var known = store.Catalog.ListStreams();

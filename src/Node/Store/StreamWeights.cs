@@ -24,7 +24,7 @@ internal sealed class StreamWeights(long bytesMax, int countMax)
     private long _roundBytes;
     private long _additions;
 
-    /// <summary>The service with the most input; null before the first round.</summary>
+    /// <summary>The service with the most input; null before the first call of <see cref="Classify"/>.</summary>
     public StoredService? Heaviest { get; private set; }
 
     public bool IsRoundOver => _roundBytes >= bytesMax / Rounds;

@@ -51,7 +51,8 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader, QueryGate gate
         }
     }
 
-    /// <returns>The latest entries, oldest first. Null if the gate has ended the request.</returns>
+    /// <returns>The latest entries, oldest first. Null if <see cref="QueryGate"/> has rejected the query or it has
+    /// timed out.</returns>
     private async Task<List<FoundEntry>?> ReadStoredAsync(HttpContext context, EntryQuery query, int limit)
     {
         List<FoundEntry>? stored = null;
@@ -82,7 +83,8 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader, QueryGate gate
             {
                 var (entries, dropped) = (new List<FoundEntry>(), follower.TakeDropped());
                 reader.ReadPush(push.Body.Span, query, entries.Add);
-                // The store already had this push, but returned only its lines within the period.
+                // If the initial query has already read this push, drop the lines that it returned, which are those
+                // within its period.
                 if (id <= lastRead)
                     entries.RemoveAll(line => line.Timestamp >= query.From && line.Timestamp < query.To);
                 var streams = entries.GroupBy(entry => StoreSeries.KeyOf(entry.Labels), StringComparer.Ordinal);

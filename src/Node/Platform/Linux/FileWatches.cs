@@ -26,8 +26,9 @@ public sealed unsafe class FileWatches : IDisposable
     // lines.
     private const int MergeMilliseconds = 110;
 
-    // How many files are notified of new data in one round; the others wait for their turn. A read costs as much as
-    // dozens of lines, so when thousands of files are written, each is read less often and returns more lines per read.
+    // The limit on files that are notified of new data after one read of the inotify queue; the others wait for their
+    // turn. A file read costs as much as dozens of lines, so with thousands of busy files, each is read less often and
+    // returns more lines.
     internal const int ToldAtOnceMax = 1000;
 
     private const int EventsBytes = 64 * 1024;
@@ -61,8 +62,8 @@ public sealed unsafe class FileWatches : IDisposable
     }
 
     /// <summary>Watches the file that the descriptor refers to, even after a rename.</summary>
-    /// <param name="changed">Called for each change. It returns false to be notified of the new data again in the next
-    /// round.</param>
+    /// <param name="changed">Called for each change. If it returns false for new data, it is called again after the
+    /// next pause.</param>
     /// <returns>Null if the file cannot be watched, and must be polled.</returns>
     internal IDisposable? TryWatch(SafeFileHandle file, Func<FileChange, bool> changed)
     {
@@ -116,7 +117,8 @@ public sealed unsafe class FileWatches : IDisposable
     {
         while (!Volatile.Read(ref _disposed))
         {
-            // Outside the lock: on a hung mount the call does not return, and all other watches must go on.
+            // Add the watch outside the lock. On a hung mount the call does not return, and must not block the other
+            // watches.
             var removals = Volatile.Read(ref _removals);
             var descriptor = LibC.InotifyAdd(_inotify, path, mask);
             var error = Marshal.GetLastPInvokeError();
@@ -130,7 +132,7 @@ public sealed unsafe class FileWatches : IDisposable
 
                 if (!_watches.TryGetValue(descriptor, out var sharing))
                 {
-                    if (removals != _removals) continue; // this descriptor may have been removed meanwhile
+                    if (removals != _removals) continue; // retry: this descriptor may have been removed meanwhile
                     _watches[descriptor] = sharing = new Sharing();
                 }
                 else if (before is { IsRemoved: false } && before.Descriptor == descriptor) return before;

@@ -17,8 +17,8 @@ internal static partial class FolderSync
         if (FileSync(folder) != 0) throw CreateFailure("fsync", path, Marshal.GetLastPInvokeError());
     }
 
-    /// <summary>Skips a folder that this user may write but not read, and a file system that cannot sync folders, such
-    /// as some network shares.</summary>
+    /// <summary>Syncs a folder, unless this user may write but not read it, or its file system cannot sync folders, as
+    /// with some network shares.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public static void SyncIfSupported(string path)
     {

@@ -6,21 +6,23 @@ namespace Weir.Node.Platform.Linux;
 /// <param name="gapFactor">The time between two collections is at least this multiple of a collection's pause.</param>
 internal class GarbagePace(TimeProvider time, int gapFactor = 100)
 {
-    /// <summary>A host with 400 lines a second allocates this much in about five seconds.</summary>
+    /// <summary>The allocated bytes from which an early collection runs. A host with 400 lines a second allocates this
+    /// much in about five seconds.</summary>
     private const long BytesMin = 2 * 1024 * 1024;
 
-    /// <summary>A quarter of <c>Gen0MaxBudget</c>.</summary>
+    /// <summary>The allocated bytes from which a collection does not wait for <see cref="EarlyGap"/>: a quarter of the
+    /// runtime's <c>Gen0MaxBudget</c>.</summary>
     private const long BytesMax = 8 * 1024 * 1024;
 
     /// <summary>Above this part of a container's heap limit, the heap is compacted. Left alone, the runtime fills the
     /// limit and can fail an allocation although half of the heap is garbage.</summary>
     private const double LoadMax = 0.7;
 
-    /// <summary>Compactions take at most a fifth of the time.</summary>
+    /// <summary>The time between two compactions is at least this multiple of the last one's duration.</summary>
     private const int CompactionGapFactor = 5;
 
-    /// <summary>The minimum time between collections below <see cref="BytesMax"/>. They save less, so only a quiet node
-    /// runs them.</summary>
+    /// <summary>The minimum time between collections while less than <see cref="BytesMax"/> was allocated. Such
+    /// collections free little, so only a quiet node runs them.</summary>
     private static readonly TimeSpan EarlyGap = TimeSpan.FromSeconds(5);
 
     private (long Allocated, long At, TimeSpan Took) _compacted;

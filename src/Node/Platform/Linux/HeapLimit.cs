@@ -9,10 +9,12 @@ internal static class HeapLimit
     private const string Setting = "GCHeapHardLimit";
     private const string Unified = "0::";
 
-    /// <summary>The share of <c>memory.max</c> that the runtime takes.</summary>
+    /// <summary>The heap limit as a share of <c>memory.high</c>. The runtime uses the same share of
+    /// <c>memory.max</c>.</summary>
     private const double Share = 0.75;
 
-    /// <summary>Exceeding <c>memory.high</c> only slows the process, so a tiny one must not make it fail.</summary>
+    /// <summary>The lowest heap limit. Exceeding <c>memory.high</c> only slows the process, so a tiny value must not
+    /// make it fail.</summary>
     private const long BytesMin = 48 * 1024 * 1024;
 
     /// <summary>Lowers the runtime's limit. Call it before anything is sized by that limit.</summary>

@@ -21,7 +21,7 @@ internal static class HostTimeZone
     {
         try
         {
-            // timedatectl changes only the link, so the file can be outdated.
+            // Prefer the link /etc/localtime. timedatectl changes only that, so /etc/timezone can be outdated.
             var link = new FileInfo($"{root}/etc/localtime").LinkTarget;
             var name = link?.Split(Database)[^1] ?? File.ReadAllText($"{root}/etc/timezone").Trim();
             return TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;

@@ -14,14 +14,15 @@ internal class MemoryRelease(TimeProvider time)
     /// <summary>The shared pool releases a thread's cached buffer only after two collections this far apart.</summary>
     private static readonly TimeSpan PoolAge = TimeSpan.FromSeconds(31);
 
-    // The node must be calm for a minute, so that a scrape once a minute counts as steady work, and keeps its buffers.
+    // The number of calm periods in a row that end a burst. They add up to a minute, so that a scrape once a minute
+    // counts as steady work, and keeps its buffers.
     private const int CalmPeriods = 4;
 
     // A period is calm if it used less than a quarter of the CPU time of the busiest period.
     private const int BurstFactor = 4;
 
     private const int BufferBytesMin = 4 * 1024;
-    private const int BufferBytesMax = 2 * 1024 * 1024; // larger ones are rare, and the pool releases them eventually
+    private const int BufferBytesMax = 2 * 1024 * 1024; // larger buffers are rare, and the pool releases them by itself
 
     /// <summary>The CPU time in one period that counts as a burst. Less work leaves too little garbage to justify a
     /// collection.</summary>
@@ -36,7 +37,8 @@ internal class MemoryRelease(TimeProvider time)
         ReleasePages();
         var used = ProcessorTime;
         var start = Task.Delay(StartTime, time, cancel);
-        if (await Task.WhenAny(start, firstDelivery) != start) ReleasePages(); // before a backlog fills the buffers
+        // release the startup code early, before a backlog fills the buffers
+        if (await Task.WhenAny(start, firstDelivery) != start) ReleasePages();
         await start;
         Release();
         while (true)
@@ -67,8 +69,8 @@ internal class MemoryRelease(TimeProvider time)
     {
         for (var bytes = BufferBytesMin; bytes <= BufferBytesMax; bytes *= 2)
         {
-            // By itself, the pool releases only one buffer per collection. It is empty once renting allocates a new
-            // one.
+            // Rent and drop buffers until one has to be allocated, which shows that the pool is empty. By itself, the
+            // pool releases only one buffer per collection.
             var allocated = GC.GetAllocatedBytesForCurrentThread();
             while (GC.GetAllocatedBytesForCurrentThread() - allocated < bytes) _ = ArrayPool<byte>.Shared.Rent(bytes);
         }

@@ -3,7 +3,7 @@ namespace Weir.Node.Platform.Linux;
 /// <summary>The mounts of this process.</summary>
 internal static class MountTable
 {
-    /// <summary>The kernel appends it to the root of a mount whose file was deleted.</summary>
+    /// <summary>The suffix that the kernel appends to the root of a mount whose file was deleted.</summary>
     public const string DeletedMark = "//deleted";
 
     private const ulong MountRootAttribute = 0x2000; // STATX_ATTR_MOUNT_ROOT
@@ -27,7 +27,7 @@ internal static class MountTable
     {
         StatxBuffer status;
         if (LibC.Statx(LibC.AtCurrentDirectory, path, 0, LibC.StatxBasicAndBirth, &status) != 0) return null;
-        // Before Linux 5.8, statx does not report mount roots, so the mount table has to be searched.
+        // Skip the mount table if statx says that the path is no mount root. Before Linux 5.8, it does not report that.
         if ((status.AttributesMask & ~status.Attributes & MountRootAttribute) != 0) return null;
         var point = FileOwnership.Find(path)?.RealPath;
         var mount = ReadLines().Select(line => line.Split(' '))

@@ -60,8 +60,8 @@ internal static class OwnInstallation
             return readsFile ? taken with { EnvironmentFile = Installation.PackagedEnvironmentFile } : taken;
         }
 
-        // A cron job or an SSH session runs in the unit of cron or sshd, which a remedy must not tell the user to
-        // restart.
+        // Use the unit only if Weir is its main process. A cron job or an SSH session runs in the unit of cron or sshd,
+        // which a remedy must not tell the user to restart.
         var isMain = variable("SYSTEMD_EXEC_PID") == Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         return isMain ? new Installation(InstallationKind.OtherUnit) { Unit = unit } : null;
     }

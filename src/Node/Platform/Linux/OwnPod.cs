@@ -8,7 +8,8 @@ internal static class OwnPod
 {
     public static bool Exists => OwnInstallation.Current.Kind == InstallationKind.Pod;
 
-    /// <summary>The setting that keeps a searchable copy. A writer in a pod may also have hosts outside.</summary>
+    /// <summary>Names, for messages, the setting that keeps a searchable copy of lines. In a pod it names both the Helm
+    /// value and the flag, because a writer may have hosts outside Kubernetes.</summary>
     public static string StoreCopySetting =>
         Exists ? "the Helm value store.copy=3d (or --store.copy 3d)" : "--store.copy 3d";
 }

@@ -23,7 +23,7 @@ internal static class ProgramPages
         string[] mapping = [""];
         foreach (var line in maps)
         {
-            // Splitting the other figures of each mapping would leave megabytes of garbage.
+            // Skip each mapping's statistics except Anonymous. Splitting those lines would create megabytes of garbage.
             if (line is [>= 'A' and <= 'Z', ..] && !line.StartsWith("Anonymous:", StringComparison.Ordinal)) continue;
             var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
             if (fields[0].Contains('-', StringComparison.Ordinal))
@@ -33,7 +33,8 @@ internal static class ProgramPages
             }
             else if (fields is ["Anonymous:", var changed, ..] && IsPermanent(mapping[^1], program))
             {
-                // The loader first maps all of a library as read-only. Its writable part shows that it has finished.
+                // Accept a library's read-only mappings only once its writable mapping appears. Until it has finished,
+                // the loader maps the whole library as read-only.
                 var isWritable = mapping[1].Contains('w', StringComparison.Ordinal);
                 if (!isWritable && changed == "0") pending.Add(ParseRange(mapping[0]));
                 if (!isWritable) continue;

@@ -42,7 +42,7 @@ internal sealed class ServiceManager(Func<string, string?> variable, TimeProvide
         }
         catch (SocketException)
         {
-            // systemd is restarting, and expects no notification meanwhile.
+            // Ignore the failure: systemd may be restarting, and expects no notification meanwhile.
         }
     }
 }

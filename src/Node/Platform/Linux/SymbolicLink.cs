@@ -6,7 +6,7 @@ namespace Weir.Node.Platform.Linux;
 /// path led to it.</summary>
 internal static class SymbolicLink
 {
-    /// <summary>Linux's own limits.</summary>
+    /// <summary>The limit on links in a chain, as in Linux.</summary>
     private const int LinksMax = 40;
 
     private const int PathBytesMax = 4096;

@@ -24,7 +24,8 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
         try
         {
             await _connection.ConnectAsync().AsTask().WaitAsync(cancel);
-            // The library discards an error in reply to its Hello. A second Hello gets the error again.
+            // Send Hello again if it has failed. The D-Bus library discards the error of its own Hello, and a second
+            // one reveals it.
             if (string.IsNullOrEmpty(_connection.UniqueName))
                 await _connection.CallMethodAsync(Compose(BusName, BusPath, BusName, "Hello", [])).WaitAsync(cancel);
         }
@@ -73,7 +74,7 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
             throw new IOException($"{socket}: {failure.Message}", failure);
         }
 
-        // A message is valid only while it is being read.
+        // Handle the signal in the read callback, because a message is valid only while it is being read.
         bool Read(Message signal, object? state)
         {
             receive(signal);

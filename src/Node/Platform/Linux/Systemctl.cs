@@ -25,7 +25,8 @@ internal static class Systemctl
     /// environment of a service, whose <c>LD_PRELOAD</c> must not reach a program that runs as root.</summary>
     internal static ProcessStartInfo CreateStart(string program, string[] arguments)
     {
-        // For a bare name .NET looks in the working directory first, and takeover adopts that too.
+        // Resolve the program to an absolute path. For a bare name, .NET looks in the working directory first, which a
+        // takeover has adopted from the service.
         var path = $"{Environment.GetEnvironmentVariable("PATH")}:/bin".Split(':').Where(Path.IsPathRooted)
             .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) ?? $"/usr/bin/{program}";
         var start = new ProcessStartInfo(path, arguments)

@@ -36,7 +36,8 @@ internal static class WholeFile
                 Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = mode,
             }))
             {
-                // The mode of a file that a crash left behind may be wider.
+                // Set the mode explicitly, because a temporary file that a crash left behind may have wider
+                // permissions.
                 File.SetUnixFileMode(stream.SafeFileHandle, mode);
                 stream.Write(content);
                 stream.Flush(flushToDisk: true);

@@ -6,7 +6,7 @@ namespace Weir.Node.Platform.LocalService;
 /// <summary>Checks whether the server at an address is a Weir node. It sends no credentials.</summary>
 internal static class NodeProbe
 {
-    /// <summary>Every release has this route.</summary>
+    /// <summary>The route that is requested to recognize a node, because every release has it.</summary>
     private const string NodesPath = "/api/v1/nodes";
 
     /// <summary>The response size limit, which is far more than the node list of the largest fleet.</summary>
@@ -27,7 +27,7 @@ internal static class NodeProbe
             using var answer = await http.GetAsync(new Uri(address, NodesPath), cancel);
             if (answer.StatusCode == HttpStatusCode.Unauthorized)
                 return answer.Headers.WwwAuthenticate.Any(challenge => challenge.Parameter == "realm=\"weir\"");
-            // Alloy has the same port, and answers any path with its web page.
+            // Check that the body is a list of nodes. Alloy uses the same port, and answers any path with its web page.
             var body = await answer.Content.ReadAsByteArrayAsync(cancel);
             return answer.IsSuccessStatusCode && body is [(byte)'[', ..] && body.AsSpan().IndexOf("\"id\""u8) > 0;
         }

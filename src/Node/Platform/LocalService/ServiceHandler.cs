@@ -61,7 +61,7 @@ internal sealed class ServiceHandler : DelegatingHandler
         var response = await base.SendAsync(request, cancellationToken);
         if (response.StatusCode != HttpStatusCode.Unauthorized || _token == sent) return response;
 
-        // The service has restarted, and the new connection has found its new token.
+        // Retry with the new token, which the connection has read after a restart of the service.
         response.Dispose();
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
         return await base.SendAsync(request, cancellationToken);

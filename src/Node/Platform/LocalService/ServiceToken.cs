@@ -49,7 +49,8 @@ internal static partial class ServiceToken
     private static string? ReadMemoryFile(string descriptor)
     {
         using var file = NativeFile.TryOpen(descriptor, out _);
-        // The process may have put another file at that descriptor since it was listed.
+        // Check the file again after opening it, because the process may have reused the descriptor since it was
+        // listed.
         if (file is null || new FileInfo($"/proc/self/fd/{file.DangerousGetHandle()}").LinkTarget != Target)
             return null;
         var bytes = new byte[Length];

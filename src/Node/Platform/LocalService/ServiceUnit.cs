@@ -45,7 +45,8 @@ internal sealed class ServiceUnit(string shown)
     public ServicePhase Phase => this["ActiveState"] switch
     {
         "active" or "reloading" => ServicePhase.Running,
-        // The unit's own ExecStartPost and ExecStop may be commands of Weir, such as `weir drain`.
+        // The unit counts as running during ExecStartPost and ExecStop, which may be commands of Weir, such as `weir
+        // drain`.
         _ when this["SubState"] is "start-post" or "stop" && this["MainPID"] != "0" => ServicePhase.Running,
         "activating" when this["SubState"] is "auto-restart" or "auto-restart-queued" => ServicePhase.AwaitsRestart,
         "inactive" when this["Job"] is "" or "0" => ServicePhase.Stopped,

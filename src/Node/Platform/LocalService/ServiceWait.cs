@@ -52,7 +52,8 @@ internal static class ServiceWait
         var run = unit["InvocationID"];
         var log = unit.Phase == ServicePhase.Stopped || run.Length == 0 ? ""
             : await QueryAsync(FailureLinesMax, $"_SYSTEMD_INVOCATION_ID={run}");
-        // If no process has run, as with a missing mount, only systemd has logged anything.
+        // Fall back to systemd's own messages about the unit. If no process has run, as with a missing mount, there are
+        // no others.
         if (log.Length == 0) log = await QueryAsync(LastLinesMax, $"--unit={unit.Name}");
         if (log.Length == 0) return $"\n`sudo journalctl -u {unit.Name}` shows its log.";
         return "\nIts log ends with:" + string.Concat(log.Split('\n').Select(line => $"\n  {TerminalText.Line(line)}"));
@@ -60,7 +61,8 @@ internal static class ServiceWait
 
     private static async Task<string> ExplainAsync(ServiceUnit unit, string hint)
     {
-        // Before a takeover and after a giveback, starting the packaged service would only add a second collector.
+        // Suggest a takeover if Promtail or Alloy runs on this host. Starting the packaged service would only add a
+        // second collector.
         var isIdle = unit is { Name: ServiceUnit.Packaged, Phase: ServicePhase.Stopped }
             && unit["UnitFileState"] != "enabled";
         var collector = isIdle ? PackagedService.FindCollectorUnit() : null;

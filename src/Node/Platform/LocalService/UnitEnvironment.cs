@@ -96,7 +96,8 @@ internal sealed class UnitEnvironment
         _variables[name] = value;
         _sources[name] = source;
 
-        // The units of other programs have defaults that their own files are meant to replace.
+        // Report only overrides that concern Weir. The units of other programs have defaults that their environment
+        // files are meant to replace.
         var concernsWeir = _unit.Name == ServiceUnit.Packaged || source == PackagedFile
             || name.StartsWith(WeirVariables.Prefix, StringComparison.Ordinal);
         if (!concernsWeir || formerSource == source || former == value || !HasValue(former)) return;
@@ -139,7 +140,7 @@ internal sealed class UnitEnvironment
 
         bool HasChanged(string name)
         {
-            // The command sets it, as in `env NAME=value weir`.
+            // Ignore a variable that the command line sets, as in `env NAME=value weir`.
             if (_unit["ExecStart"].Contains($"{name}=", StringComparison.Ordinal)) return false;
             var current = running.GetValueOrDefault(name, "");
             var next = _variables.GetValueOrDefault(name, "");
@@ -194,7 +195,7 @@ internal sealed class UnitEnvironment
     {
         try
         {
-            // For systemd, a byte order mark is a part of the first name.
+            // Keep a byte order mark, because systemd treats it as part of the first variable's name.
             return Encoding.UTF8.GetString(File.ReadAllBytes(_root + path));
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)

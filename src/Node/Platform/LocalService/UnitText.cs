@@ -76,7 +76,7 @@ internal static partial class UnitText
         var bare = line.Groups["bare"].Value.TrimEnd();
         if (bare.StartsWith('"') || bare.StartsWith('\'')) return LineMistake.UnclosedQuote;
         if (quoted.Length > 0 && bare.StartsWith('#')) return LineMistake.CommentInValue;
-        // The opening quote of a later value has closed this one.
+        // A multi-line value with trailing text means that the opening quote of a later value has closed this one.
         if (quoted.Contains('\n') && bare.Length > 0) return LineMistake.UnclosedQuote;
         if (bare.Contains(" #", StringComparison.Ordinal)) return LineMistake.CommentInValue;
         return isRepeated ? LineMistake.RepeatedName : LineMistake.None;

@@ -25,7 +25,7 @@ public sealed record LoggingBlockOptions : IValidated
 
     public void Validate(OptionProblems problems)
     {
-        // Empty is the default, as in Alloy: sys.env gives it for a variable that is not set.
+        // An empty value selects the default, as in Alloy, because sys.env returns it for an unset variable.
         if (Level is not ("" or "error" or "warn" or "info" or "debug"))
             problems.Add("level", $"\"{Level}\" is not a level", "use error, warn, info or debug");
         if (Format is not ("" or "logfmt" or "json"))

@@ -155,7 +155,8 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
     private static string Text(string key, object? value)
     {
         var text = Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
-        // Many events name a lane, whose key has the path of the endpoint's URL.
+        // Format an endpoint for display. Many events name a lane, whose key contains the path of the endpoint's URL,
+        // which can be secret.
         return key == "endpoint" ? DisplayUrl.ShowEndpoint(text) : text;
     }
 

@@ -182,10 +182,10 @@ internal sealed class PacedSocketStream : SequentialStream
         var pause = MayPause ? _pace.ChoosePause() : TimeSpan.Zero;
         var isPaused = pause > TimeSpan.Zero;
         if (isPaused) _tick.Schedule(_wake, pause);
-        // Linux ignores the low-water mark when it polls a Unix socket.
+        // Set the low-water mark only for TCP, because Linux ignores it when it polls a Unix socket.
         if (!_isUnix) SetLowWater(isPaused ? TcpFullBytes : 1);
-        // An existing watch for only the end of the connection need not be renewed: if it had fired, no read would have
-        // to wait.
+        // A paused Unix socket is watched only for the end of the connection. An existing watch of that kind need not
+        // be renewed, because no read would wait if it had fired.
         var watchesOnlyEnd = isPaused && _isUnix;
         if (watchesOnlyEnd && _watchesOnlyEnd) return;
         SocketWatches.Shared.Watch(_socket.SafeHandle, watchesOnlyEnd ? 0 : LibC.EpollIn, _reader);

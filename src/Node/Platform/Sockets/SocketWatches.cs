@@ -73,7 +73,7 @@ internal sealed class SocketWatches
             var count = LibC.EpollWait(_epoll, events, EventsMax, -1);
             for (var i = 0; i < count; i++)
             {
-                // The reader may have gone.
+                // Ignore the event if its reader has been removed meanwhile.
                 if (_readers.TryGetValue(*(long*)(events + i * EventBytes + NumberAt), out var reader)) reader.Set();
             }
         }

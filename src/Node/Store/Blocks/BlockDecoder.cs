@@ -24,8 +24,8 @@ internal static class BlockDecoder
         {
             var start = Skip(ref names);
             streams.Add(new Cursor(start..names.Offset, isWanted?.Invoke(streams.Count) ?? true));
-            names.ReadNumber(); // its size
-            names.ReadNumber(); // its oldest time
+            names.ReadNumber(); // skip the stream's size
+            names.ReadNumber(); // skip the time of the stream's oldest line
         }
 
         var reader = new SectionReader(lines);

@@ -14,7 +14,7 @@ internal sealed class BlockEncoder
 {
     private readonly OrderedDictionary<string, Columns> _streams = new(StringComparer.Ordinal);
 
-    // For each timestamp, the run of the line that arrived last.
+    // For each timestamp, the run (lines of one stream that are listed together) with the line that arrived last.
     private readonly Dictionary<long, Run> _instants = [];
     private readonly List<Run> _runs = [];
     private readonly List<long> _times = [];
@@ -101,7 +101,8 @@ internal sealed class BlockEncoder
         }
     }
 
-    /// <summary>The lines of one stream in one round.</summary>
+    /// <summary>Consecutive lines of one stream in the block's order. Runs are listed by round, and within a round by
+    /// stream.</summary>
     private sealed record Run(int Round, int Stream)
     {
         public int Lines { get; set; }
@@ -109,7 +110,8 @@ internal sealed class BlockEncoder
 
     private sealed class Columns(int index) : IDisposable
     {
-        // The texts are most of a block, so they stay in the request until they are written.
+        // The positions of the lines' texts in the request. They are most of a block, so they are not copied until it
+        // is written.
         private readonly List<Range> _texts = [];
         private long _time;
 

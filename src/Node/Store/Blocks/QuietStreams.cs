@@ -5,8 +5,8 @@ namespace Weir.Node.Store.Blocks;
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal static class QuietStreams
 {
-    /// <summary>The copy takes at most 1/64 of a block. To find 1,000 lines of a larger stream, a search usually
-    /// decodes fewer than 50 blocks.</summary>
+    /// <summary>The copy of the smallest streams takes at most 1/64 of a block. To find 1,000 lines of a larger stream,
+    /// a search usually decodes fewer than 50 blocks.</summary>
     private const int CopiesPerBlock = 64;
 
     /// <param name="labels">The content of the block's labels section. <paramref name="lines"/> is that of its lines

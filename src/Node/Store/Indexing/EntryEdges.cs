@@ -23,14 +23,14 @@ internal enum LinePlace : byte
 /// <summary>Finds the lines of a block whose entries depend on other blocks. Not thread-safe.</summary>
 internal sealed class EntryEdges(LabelSets labelSets)
 {
-    /// <summary>In a log without headers, no line is certain to begin an entry. After this many entries, the lines of
-    /// an earlier block no longer matter.</summary>
+    /// <summary>After this many entries, the lines of an earlier block are assumed not to matter. That is needed for
+    /// logs without headers, where no line is certain to begin an entry.</summary>
     private const int EntriesMin = 8;
 
     private readonly StreamCache<KnownStream> _streams =
         new(labelSets, labels => new KnownStream(labels, EntrySource.GetKey(labels)));
 
-    /// <returns>The place of each line, in wire order.</returns>
+    /// <returns>For each line in wire order, whether its entry may cross the block's edge.</returns>
     public LinePlace[] Find(ReadOnlySpan<byte> request)
     {
         var sources = new Dictionary<ulong, Source>();
@@ -74,7 +74,8 @@ internal sealed class EntryEdges(LabelSets labelSets)
             reader.Read(lines[i].Time, null, [], request[lines[i].Text]);
             if (!reader.Continues) entries++;
             if (entries <= EntriesMin || reader.Continues) continue;
-            // Without the beginning of its trace, each frame can look like an entry.
+            // Do not accept a start at or after an indented line. Without the beginning of its stack trace, each frame
+            // can look like an entry.
             if (!IsIndented(request[lines[i].Text]) && !IsIndented(request[lines[i - 1].Text])) return i;
             if (i > EntryJoiner.LinesMax) return i;
         }

@@ -56,7 +56,7 @@ internal sealed class KindTable
         identity.WriteNumber(error.Identity.HasTrace ? 1 : 0);
         identity.WriteBytes(PodLabels.GetPod(error.Metadata));
         identity.WriteNumber((long)error.GetFormerKind());
-        identity.WriteNumber(writtenAt > 0 ? 1 : 0); // old and current entries never share a total
+        identity.WriteNumber(writtenAt > 0 ? 1 : 0); // old lines of files are totalled separately from current ones
         using var kind = new PooledBytes();
         kind.WriteBytes(identity.Span);
         kind.WriteText(error.GetTitle());

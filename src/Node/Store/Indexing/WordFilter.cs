@@ -93,7 +93,8 @@ internal sealed class WordFilter(ulong[] cells)
     {
         hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
         hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
-        // A 64-bit shift uses only the low six bits of its count.
+        // Each shift picks one bit from six bits of the hash, because a 64-bit shift uses only the low six bits of its
+        // count.
         bits = 1UL << (int)(hash >> 58) | 1UL << (int)(hash >> 52) | 1UL << (int)(hash >> 46) | 1UL << (int)(hash >> 40)
             | 1UL << (int)(hash >> 34);
         return (int)((ulong)(uint)hash * (uint)count >> 32);

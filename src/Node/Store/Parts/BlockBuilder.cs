@@ -14,8 +14,8 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
     public const int SummaryVersion =
         RulesVersion * 10_000 + ErrorFingerprint.Version * 100 + ErrorFingerprint.Revision;
 
-    /// <summary>Raise it when the layout of a summary changes, or a rule for words, levels, entries or titles.
-    /// </summary>
+    /// <summary>The version of the rules that build summaries. Raise it when a summary's layout changes, or a rule for
+    /// words, levels, entries or titles.</summary>
     private const int RulesVersion = 2;
 
     // The sizes of a summary's sections, as shares of the compressed lines. If nearly every line is an error of its own
@@ -52,14 +52,15 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
         using var quiet = new PooledBytes();
         QuietStreams.Write(labels.Span, lines.Span, quiet);
 
-        // The lost lines may have been the first or the last, and a query for their time must still find this block.
+        // Extend the block's time range over damaged sources. Their lost lines may have been the first or the last, and
+        // a query for that time must still report the loss.
         foreach (var damaged in sources.Where(source => source.HasLostLines))
         {
             oldest = Math.Min(oldest, Math.Max(damaged.Oldest, keptFrom));
             newest = Math.Max(newest, damaged.Newest);
         }
 
-        // The summary describes the lines in the form in which queries read them.
+        // Decode the block again, so that its summary describes the lines exactly as queries will read them.
         using var request = new PooledBytes(pushedBytes);
         BlockDecoder.Decode(labels.Span, lines.Span, null, request);
         lines.Dispose();

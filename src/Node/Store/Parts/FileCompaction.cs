@@ -11,7 +11,7 @@ internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
     private readonly string _path = catalog.Path + "-new";
     private readonly HashSet<StorePart> _copied = [];
     private SqliteDatabase? _copy;
-    private bool _mayHaveFile = true; // an earlier run may have left one
+    private bool _mayHaveFile = true; // initially true, because an earlier process may have left a copy
 
     /// <summary>The bytes copied so far. Safe to read from any thread.</summary>
     public long CopiedBytes { get; private set; }
@@ -82,7 +82,8 @@ internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
 
     private SqliteDatabase Begin()
     {
-        // The final swap needs a checkpoint, so copying would be wasted while another program prevents one.
+        // Try a checkpoint first. The final swap needs one, so copying would be wasted while another program prevents
+        // it.
         catalog.UseFile(file => file.Checkpoint());
         Discard();
         _mayHaveFile = true;
@@ -104,7 +105,8 @@ internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
     {
         foreach (var gone in _copied.Except(parts).OfType<StoreBlock>())
             copy.Execute($"DELETE FROM main.sections WHERE {BlockTable.SelectSections(gone)}");
-        // Freeing a large file takes a while. With this handle, that happens after the lock has been released.
+        // Keep the old file open during the rename, so that it is freed only after the store's lock is released.
+        // Freeing a large file takes a while.
         IDisposable? original = null;
         try
         {

@@ -15,7 +15,8 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
     /// <summary>Blocks with more streams are not cached, because a few of them would use up the budget.</summary>
     private const int BlockStreamsMax = 400;
 
-    /// <summary>The cache is cleared once it has rejected this many times its budget.</summary>
+    /// <summary>The cache is cleared once the entries that it has rejected add up to this multiple of its
+    /// budget.</summary>
     private const int RejectedBudgetsMax = 32;
 
     // Estimates of the memory that an entry takes.
@@ -59,7 +60,8 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
 
         total = Math.Max(1, total);
         var labels = new PartLabels(block, new StreamRow[count], new int[count], new long[count]);
-        // The shared table would keep an entry for each stream that the cache rejects.
+        // Once the cache is full, use a temporary table of label sets, because the shared one would keep an entry for
+        // each stream that the cache rejects.
         var sets = Volatile.Read(ref _rejectedBytes) == 0 ? labelSets : new LabelSets();
         var reader = new LabelsReader(section.Span);
         for (var i = 0; reader.TryRead(); i++)
@@ -116,7 +118,8 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
 
     private bool TryCharge(int bytes)
     {
-        // After the first rejection, a block could refer to streams that the budget does not count.
+        // Admit nothing after the first rejection, because a cached block could then refer to streams that the budget
+        // does not count.
         if (_rejectedBytes == 0 && _bytes + bytes <= bytesMax)
         {
             _bytes += bytes;

@@ -21,7 +21,7 @@ internal sealed class PartCatalog : IDisposable
     private HeadSegments _head;
     private StoreFile? _file;
 
-    /// <summary>It has no file until <see cref="Load"/>.</summary>
+    /// <summary>Creates a closed catalog. It has no file until <see cref="Load"/> is called.</summary>
     public PartCatalog(string path, LabelSets labelSets, StoreLimits limits, Func<long> getNow)
     {
         _getNow = getNow;
@@ -52,8 +52,8 @@ internal sealed class PartCatalog : IDisposable
     /// <inheritdoc cref="StoreFile.IsUnwritable"/>
     public bool IsUnwritable => _file?.IsUnwritable == true;
 
-    /// <summary>The size of all parts. It and the next three properties are read without the lock, so that a slow disk
-    /// does not delay the node's reports.</summary>
+    /// <summary>The size of all parts, in bytes. This and the next three properties are read without the lock, so that
+    /// a slow disk does not delay the node's reports.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>No line from this time on was evicted or has expired, ns since the epoch; 0 if none ever was.</summary>
@@ -64,7 +64,7 @@ internal sealed class PartCatalog : IDisposable
     /// <summary>When this process last found new damage, ns since the epoch.</summary>
     public long DamageFoundAt { get; private set; }
 
-    /// <summary>The id of the last push that was in the head when the file was loaded.</summary>
+    /// <summary>The id of the last push that was not yet merged into a block when the file was loaded.</summary>
     public long LastLoadedPush { get; private set; }
 
     public void RequestWork() => NeedsWork?.Invoke();
@@ -366,7 +366,7 @@ internal sealed class PartCatalog : IDisposable
             Register(block);
         }
 
-        // The newest come first, so that their streams are those that stay in memory.
+        // Add the newest blocks first, so that their streams stay in memory if there are too many.
         for (var i = _parts.Count - 1; i >= 0; i--) _streams.Add(ReadLabels(_parts[i]));
     }
 

@@ -15,7 +15,7 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
     private readonly PooledBytes _stored = new();
     private readonly PooledBytes _request = new();
     private readonly List<LineGroup> _groups = [];
-    private PartLabels? _labels; // of the last block
+    private PartLabels? _labels; // the labels of the block that was read last
     private long _damagedFrom = long.MaxValue;
     private long _damagedTo = long.MinValue;
 
@@ -87,7 +87,7 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
         var block = catalog.CopySummary(listed, section, _stored);
         if (block is null) return null;
         var stored = new SectionReader(_stored.Span).ReadBytes();
-        if (stored.IsEmpty && section == Section.QuietStreams) return null; // it is optional
+        if (stored.IsEmpty && section == Section.QuietStreams) return null; // this section is optional
         var content = _codec.Unpack(stored);
         if (content is not null) return (block, content);
         catalog.DiscardSummary(block);
@@ -159,7 +159,7 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
     {
         var sections = new SectionReader(_stored.Span);
         var storedLabels = sections.ReadBytes();
-        // The block can have been replaced since it was copied, so its labels are not read again.
+        // Parse the labels from the copied bytes, because the block may have been replaced in the catalog since.
         if (_labels?.Part != block || _labels.Streams.Length == 0) _labels = catalog.Labels.Parse(block, storedLabels);
         var streams = _labels?.Streams;
         using var labels = _codec.Unpack(storedLabels);

@@ -21,7 +21,7 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
         }
         catch (DatabaseException failure) when (failure.IsDamage && part is HeadSegment)
         {
-            // Its rows cannot be deleted, so a block would have its lines a second time.
+            // Keep the segment. Its rows cannot be deleted, so a block would duplicate its lines.
         }
 
         if (part is HeadSegment { IsRemoved: false } segment) catalog.MarkUnmergeable(segment);
@@ -78,7 +78,8 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
         }
         finally
         {
-            // After a bug or a lack of memory, the restarted loop must get past this segment.
+            // If the build has failed, as from a bug or a lack of memory, mark the segment so that the restarted loop
+            // skips it.
             if (!isBuilt && part is HeadSegment segment) catalog.MarkUnmergeable(segment);
         }
     }

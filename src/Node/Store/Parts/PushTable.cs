@@ -8,7 +8,7 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>A row of the head, with the times of its oldest and newest entry.</summary>
+/// <summary>A row of the table <c>pushes</c>, with the times of its oldest and newest entry.</summary>
 /// <param name="Id">The row's id. It is negative for reserved pushes written by releases up to 0.9.0.</param>
 internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, long Newest, int Bytes, int Unpacked)
 {

@@ -86,7 +86,8 @@ internal sealed class Salvage(PartCatalog catalog, StoreLoss loss) : IDisposable
     private StoreBlock? Copy(SalvageView view, StoreBlock block, long recovered)
     {
         if (block.FirstPush > recovered && view.TryLoad(block, _codec)) return block;
-        // A damaged row can have any time, and a loss that reaches far into the future would never end.
+        // Cap the end of the lost period. A damaged row can have any time, and a loss far in the future would be
+        // reported forever.
         Loss = Loss.Add(block.Oldest, Math.Min(block.Newest, Loss.ReplacedAt + StoreLimits.Hour));
         return null;
     }
@@ -95,7 +96,8 @@ internal sealed class Salvage(PartCatalog catalog, StoreLoss loss) : IDisposable
     {
         var rows = segment.Rows.FindAll(id => StoredPush.GetArrival(id) > recovered);
         using var request = new PooledBytes();
-        // The times of a damaged push are in the same row as its lines, so they cannot be trusted.
+        // Record a loss of unknown extent. A damaged push has its times in the same row as its lines, so they cannot be
+        // trusted.
         if (!view.ReadPushes(segment.Tenant, rows, request)) AddUnknownLoss();
         var remaining = new HeadSegment
         {

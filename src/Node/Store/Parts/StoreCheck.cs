@@ -36,7 +36,8 @@ internal static class StoreCheck
     {
         var file = new FileInfo(path);
         if (!file.Exists) return 0;
-        // SQLite would treat an empty file as a new database, and delete the log.
+        // An empty file beside a write-ahead log is damaged. SQLite would treat it as a new database, and delete the
+        // log.
         if (file.Length == 0 && File.Exists(path + "-wal")) throw DatabaseException.CreateDamage("the file is empty");
         return FindLastPush(path, readsLog: false);
     }
@@ -72,7 +73,8 @@ internal static class StoreCheck
     {
         if (IsInstalled(database) && !IsBalanced(database))
             throw DatabaseException.CreateDamage("rows of blocks or pushes are missing");
-        // A search would skip a push with the wrong tenant, time or streams, and so never notice the damage.
+        // Check the indexes too. A search would skip a push with the wrong tenant, time or streams, and so never notice
+        // the damage.
         var isConsistent = database.Text("PRAGMA integrity_check(streams)") == "ok"
             && database.Text("PRAGMA integrity_check(occurrences)") == "ok"
             && database.Number("SELECT 1 FROM occurrences WHERE stream NOT IN (SELECT id FROM streams)") == 0
@@ -84,8 +86,8 @@ internal static class StoreCheck
     public static bool IsBalanced(SqliteDatabase database) =>
         database.Number($"SELECT value = {Balance} FROM marks WHERE name = 'balance'") == 1;
 
-    /// <summary>Initializes the balance from the file's current rows. Triggers maintain it, so it stays correct after a
-    /// rollback. The caller opens a transaction.</summary>
+    /// <summary>Initializes the balance, a checksum over the rows of blocks and the number of pushes. Triggers maintain
+    /// it, so it stays correct after a rollback. The caller opens a transaction.</summary>
     public static void Install(SqliteDatabase database)
     {
         if (IsInstalled(database)) return;

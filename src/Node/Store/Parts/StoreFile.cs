@@ -32,9 +32,10 @@ internal sealed class StoreFile : IDisposable
             else Layout.Upgrade(_database, version);
             CanShrink = _database.Number("PRAGMA auto_vacuum") != 0;
             StoreCheck.VerifyLog(_database, checkpointed);
-            // The head of an unconverted file is the whole store, which is too large to check at each start.
+            // Do not verify a file of an old release. All its lines are still in the table of pushes, which is too
+            // large to check at each start.
             if (CanShrink && !IsNew) StoreCheck.VerifyTables(_database);
-            // The index of releases up to 0.9.0, which they rebuild after a rollback.
+            // Delete the index of releases up to 0.9.0. They rebuild it after a downgrade.
             foreach (var ending in (string[])["-index", "-index-wal", "-index-shm"]) File.Delete(path + ending);
             _database.Execute(
                 $"""
@@ -94,7 +95,8 @@ internal sealed class StoreFile : IDisposable
         catch (DatabaseException failure)
             when (failure.IsDamage && !IsUnwritable && (removed[0] is StoreBlock || added is null))
         {
-            // SQLite cannot delete a row whose pages are damaged. That must not stop all eviction.
+            // SQLite cannot delete a row whose pages are damaged. Remove only the blocks' entries, and leak their
+            // space, so that eviction can continue.
             Change(() =>
             {
                 foreach (var block in removed.OfType<StoreBlock>()) Blocks.Unlist(block);
@@ -159,7 +161,7 @@ internal sealed class StoreFile : IDisposable
         }
         catch (DatabaseException failure) when (failure.IsDiskFull)
         {
-            // It may be only the log that cannot grow.
+            // Restart the write-ahead log and retry, because it may be only the log that cannot grow.
             _database.RestartLog();
             Commit(free, write);
         }
@@ -174,7 +176,8 @@ internal sealed class StoreFile : IDisposable
         try
         {
             _database.Execute("BEGIN IMMEDIATE");
-            // The balance is installed at Weir's first write, because until then another program may fill the file.
+            // Install the consistency checksum at Weir's first write, because until then another program may fill the
+            // file.
             if (CanShrink && !_hasWritten) StoreCheck.Install(_database);
             isFreeing = true;
             free?.Invoke();

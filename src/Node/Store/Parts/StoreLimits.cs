@@ -17,11 +17,12 @@ internal sealed record StoreLimits(long BytesMax)
     /// need.</summary>
     public const int SegmentRowsMax = 2048;
 
-    /// <summary>A merge needs about five times the size of its lines in memory, so larger pushes stay in the head.
-    /// </summary>
+    /// <summary>The size limit for merging a segment into a block. A merge needs about five times that much memory, so
+    /// larger pushes stay unmerged.</summary>
     public const int MergedBytesMax = 16 << 20;
 
-    /// <summary>With less free disk space, the local copy would soon skip lines.</summary>
+    /// <summary>The free disk space that converting or recovering a file must leave. With less, <c>--store.copy</c>
+    /// would soon skip lines.</summary>
     private const long DiskFreeMin = 272L << 20;
 
     private const long SmallDiskBytes = 256L << 20;

@@ -41,8 +41,8 @@ internal sealed class EntryWindows
 
     private readonly long[] _times;
 
-    // Both are inclusive. A window includes the boundary's own line, which shows the requester that the entry is
-    // complete.
+    // The inclusive start and end of each time range. A range includes the first line of the next entry, which shows
+    // the requester that the entry is complete.
     private readonly long[] _starts;
     private readonly long[] _ends;
 

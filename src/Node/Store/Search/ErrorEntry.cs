@@ -14,7 +14,7 @@ internal sealed class ErrorEntry
     /// <summary>The limit on metadata fields that are shown with an entry.</summary>
     private const int FieldsMax = 200;
 
-    // The metadata, and then the lines.
+    // The entry's metadata, followed by its lines.
     private byte[] _bytes = [];
     private int _metadataLength;
     private int _firstLineLength;

@@ -32,7 +32,8 @@ internal sealed class ErrorScan(
     private readonly HashSet<ulong> _seenLabels = [];
     private readonly Dictionary<ulong, Source> _sources = [];
 
-    // Caches the pairs of a kind and an id that do not match under any mask, because there can be 300 masks to try.
+    // Caches the pairs of an error's kind and a requested id that do not match, because each comparison can try 300
+    // ways of masking the error's words.
     private readonly HashSet<ulong> _unrelated = [];
     private readonly List<Line> _lines = [];
 
@@ -160,7 +161,8 @@ internal sealed class ErrorScan(
                 time, index, streams.Count - 1, Locate(request, reader.Line), Locate(request, metadata)));
         }
 
-        // A label that only the first line of a trace has puts its other lines into another stream.
+        // Sort the lines by time if one source has several streams. That happens if only the first line of a stack
+        // trace has a level label.
         if (interleaved.Count == 0) return streams;
         var isInterleaved = streams.ConvertAll(known => interleaved.Contains(known.Key));
         lines.Sort((one, other) => GetRank(one).CompareTo(GetRank(other)));

@@ -81,8 +81,8 @@ internal interface ILineStore
     /// <summary>Returns when the reserved lines of each stream begin, by the stream's hash.</summary>
     Dictionary<long, long> ListReserved(LineQuery query) => [];
 
-    /// <summary>Adds the matching lines, nearest blocks first, and skips blocks that cannot improve the
-    /// result.</summary>
+    /// <summary>Adds the matching lines to the result. It reads the newest blocks first, or the oldest in a forward
+    /// search, and skips blocks that cannot improve the result.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     void Find(LineQuery query, NearestLines lines, CancellationToken cancel);
 

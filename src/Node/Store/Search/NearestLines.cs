@@ -20,7 +20,7 @@ internal sealed class NearestLines(int limit, bool isForward)
     private readonly Dictionary<(long, LabelSet, string), Kept> _known = [];
     private readonly SortedSet<Kept> _kept = new(Comparer<Kept>.Create((one, other) => one.Rank.CompareTo(other.Rank)));
     private readonly int _sign = isForward ? 1 : -1;
-    private long _edge = long.MaxValue; // the farthest wanted time, multiplied by the sign
+    private long _edge = long.MaxValue; // the last wanted time in the search's direction, negated for a backward search
     private long _arrivals;
     private long _bytes;
 
@@ -29,10 +29,11 @@ internal sealed class NearestLines(int limit, bool isForward)
     /// <summary>There may be more lines beyond the last one.</summary>
     public bool IsFull => _edge != long.MaxValue;
 
-    /// <summary>While <see cref="IsFull"/>: the time at which the lines end.</summary>
+    /// <summary>The timestamp at which the kept lines end. Valid only while <see cref="IsFull"/> is true.</summary>
     public long Edge => _sign * _edge;
 
-    /// <summary>The lines, nearest first.</summary>
+    /// <summary>The lines in the search's direction: oldest first if it is forward, and otherwise newest
+    /// first.</summary>
     public IEnumerable<FoundLine> Lines => _kept.Select(kept => kept.Line);
 
     /// <summary>Whether a line between these times could still be kept.</summary>

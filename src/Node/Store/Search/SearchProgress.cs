@@ -9,7 +9,7 @@ internal sealed class SearchProgress
     private long? _edge;
     private bool _isForward;
 
-    /// <summary>Records that all lines nearer than this range have been read.</summary>
+    /// <summary>Records that the search has read everything up to this time range, in its direction.</summary>
     public void Reach(long oldest, long newest, bool isForward)
     {
         _isForward = isForward;

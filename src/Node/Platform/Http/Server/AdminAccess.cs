@@ -24,7 +24,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
             ? $"run commands in its pod with kubectl exec, or set {AdminToken.Variable} from a Secret"
             : $"start it with --server.http.token-file or {AdminToken.Variable}, or let it listen on 127.0.0.1");
 
-    /// <summary>Set on a 401 response if no token is configured, so that clients need not read the text.</summary>
+    /// <summary>The header that marks a 401 response of a node without a configured token, so that clients need not
+    /// parse the text.</summary>
     internal const string TokenHeader = "X-Weir-Token-Source";
 
     /// <summary>Set beside <see cref="TokenHeader"/>: the percent-encoded command that prints the stored token.
@@ -81,7 +82,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>The generated token for the web UI. It is accepted only while <see cref="IsShut"/> is true.</summary>
     internal StoredToken? StoredToken { get; init; }
 
-    /// <summary>Says how to get access while the node <see cref="IsShut"/>.</summary>
+    /// <summary>The text that tells a rejected caller how to get access while <see cref="IsShut"/> is true.</summary>
     internal string ShutAdvice => StoredToken is null ? ShutText
         : $"{ShutText}; until then, `{StoredToken.Command}` prints a generated token";
 
@@ -149,7 +150,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         if (caller == Caller.Unknown && !acceptsAnyHost
             && !Hosts.Contains(request.Host, context.Connection.LocalIpAddress))
         {
-            // A health probe uses whatever host name its supervisor or proxy has for the node.
+            // Answer a health probe under any host name, but without details, because it uses whatever name its
+            // supervisor or proxy has for the node.
             if (IsProbe(request.Path))
                 return AnswerWithStatusAloneAsync(context, next, "use the node's address to see details");
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "host",
@@ -180,7 +182,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     internal void AdoptTokenHeader(HttpRequest request)
     {
         var given = request.Headers[RequestCredentials.TokenHeader].ToString();
-        // A proxy that assigns a reader token restricts its user, who must not be able to replace it.
+        // Keep an operator or reader token that is already in Authorization. A proxy may have set it to restrict its
+        // user, who must not be able to replace it.
         if (given.Length == 0 || RequestCredentials.IsClusterToken(RequestCredentials.GetBearer(request))) return;
         if (CallerOf(request) == Caller.Unknown || RequestCredentials.IsClusterToken(given))
             request.Headers.Authorization = $"Bearer {given}";
@@ -211,7 +214,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         context.Response.Body = body;
         var isFixedText = context.Response.StatusCode == StatusCodes.Status200OK
             && !context.Request.Path.Equals(ProbePaths.Healthy, StringComparison.OrdinalIgnoreCase);
-        if (isFixedText) await body.WriteAsync(held.ToArray()); // some probes compare the text
+        if (isFixedText) await body.WriteAsync(held.ToArray()); // keep the body, because some health checks compare it
         else await AdminServer.TextAsync(context, context.Response.StatusCode, substitute);
     }
 
@@ -249,7 +252,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         var text = IsShut ? $"unauthorized: {ShutAdvice}"
             : isBasic ? "unauthorized: this path needs the user name and password of the http block, or the token"
             : "unauthorized: send the node's token, Authorization: Bearer …";
-        // After a 401, a browser discards the password of a proxy and prompts for it again.
+        // Respond with 403 if the token came in its own header. After a 401, a browser would discard the password of a
+        // proxy and prompt for it again.
         var keepsPassword = !isBasic && context.Request.Headers.ContainsKey(RequestCredentials.TokenHeader);
         var status = keepsPassword ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized;
         return RefuseAsync(context, status, "credentials",

@@ -40,7 +40,8 @@ public sealed class AdminServer : IAsyncDisposable
         access.HasListener = true;
         _address = address;
         HandedSockets.OfProcess.Suspend(address);
-        // weir.socket holds the default address whatever the flags say. Commands and the packaged configuration use it.
+        // Also listen on the default address if weir.socket holds it, whatever the flags say. Commands and the packaged
+        // configuration use that address.
         var addresses = HandedSockets.OfProcess.Unused.Where(ListenEndpoint.Default.Equals).Prepend(address).Distinct();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>

@@ -38,14 +38,16 @@ internal static class AdminTls
         var logged = new RequestRate(perSecond: 1.0 / 60, burst: 5, TimeProvider.System);
         return new HttpsConnectionAdapterOptions
         {
-            // Kestrel wants a certificate or a selector, and would download the issuers of a certificate.
+            // Kestrel requires a certificate or a selector. Give it a dummy selector, because it would download the
+            // issuers of a certificate. OnAuthenticate sets the real one.
             ServerCertificateSelector = (_, _) => null,
             OnAuthenticate = (connection, handshake) =>
             {
                 lock (gate) current = files.HaveChanged() ? TryRead(options) ?? current : current;
                 handshake.ServerCertificateSelectionCallback = null;
                 handshake.ServerCertificateContext = current.Own;
-                // A resumed session lacks the client's intermediate certificates.
+                // Disable session resumption if clients are verified, because a resumed session lacks their
+                // intermediate certificates.
                 handshake.AllowTlsResume = !verify;
                 handshake.CipherSuitesPolicy = ciphers;
                 handshake.ClientCertificateRequired = mode != ClientCertificateMode.NoCertificate;
@@ -61,7 +63,7 @@ internal static class AdminTls
             var isChecked = client is null ? mode == ClientCertificateMode.RequireCertificate : verify;
             if (!isChecked || current.Trust.FindClientProblem(client, chain) is not { } problem) return true;
             connection.Items[Rejection] = problem;
-            // Health checks and scans present no certificate.
+            // Do not log a missing certificate, because health checks and port scans present none.
             if (client is not null && logged.TryTake())
             {
                 log?.Write(LogSeverity.Warn, "tls", "rejected a client certificate",

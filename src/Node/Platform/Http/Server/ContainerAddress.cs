@@ -8,8 +8,8 @@ namespace Weir.Node.Platform.Http.Server;
 /// <seealso href="docs/formats/local-service.md"/>
 internal static class ContainerAddress
 {
-    /// <summary>The file's name includes the mount namespace, because containers can share both the network and the
-    /// folder.</summary>
+    /// <summary>The path of the file with the node's address. It includes the mount namespace, because containers can
+    /// share both the network and the folder.</summary>
     private static string FilePath =>
         $"{LocalTokenFile.Folder}/weir-{LibC.EffectiveUser()}-{LocalTokenFile.ReadNamespace("mnt")}.address-1";
 
@@ -25,7 +25,7 @@ internal static class ContainerAddress
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // Commands then need --addr, as their error message says.
+            // Ignore the failure. Commands then need --addr, as their error message says.
         }
     }
 

@@ -2,8 +2,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>An error of the API that suggests commands. A header lists them, so that the client can add its own
-/// address and token file to each.</summary>
+/// <summary>Writes and reads API errors that suggest commands. A header lists the commands, so that the client can add
+/// its own address and token file to each.</summary>
 internal static class ErrorResponse
 {
     private const string CommandsHeader = "Weir-Commands";

@@ -19,12 +19,13 @@ internal sealed class LocalTokenFile : IDisposable
     /// <returns>Null when the file is not needed or cannot be written.</returns>
     public static LocalTokenFile? Create(Uri listener, AdminAccess access, IProcessLog log)
     {
-        // With any other address, the same port on 127.0.0.1 can belong to another process.
+        // Write the file only for a wildcard address. With any other address, the same port on 127.0.0.1 can belong to
+        // another process.
         if (!access.IsShut || listener.Host is not ("0.0.0.0" or "[::]")) return null;
         try
         {
             var path = GetPath(listener.Port);
-            File.Delete(path); // left by a crash
+            File.Delete(path); // remove a file that a crash has left
             CreatePrivate(path, access.LocalToken);
             return new LocalTokenFile(path);
         }

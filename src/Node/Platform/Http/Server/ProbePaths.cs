@@ -11,7 +11,7 @@ internal static class ProbePaths
     public const string LokiReady = "/ready";
     public const string Healthy = "/-/healthy";
 
-    /// <summary>Health checks such as <c>wget --spider</c> send HEAD.</summary>
+    /// <summary>The methods that health probes accept. Checks such as <c>wget --spider</c> send HEAD.</summary>
     public static readonly IReadOnlyList<string> Methods = [HttpMethods.Get, HttpMethods.Head];
 
     /// <summary>The health probes, which supervisors and load balancers request without credentials.</summary>

@@ -15,7 +15,8 @@ internal sealed class PushBudget(MemoryAccount account)
 
     /// <summary>A separate budget, for a listener that is not a source.</summary>
     public PushBudget(long bytesMax)
-        : this(new MemoryAccount(new SourceMemory { BytesMax = 2 * bytesMax })) // an account can use half
+        // doubled, because one account may use only half of the budget
+        : this(new MemoryAccount(new SourceMemory { BytesMax = 2 * bytesMax }))
     {
     }
 
@@ -28,7 +29,7 @@ internal sealed class PushBudget(MemoryAccount account)
 /// <summary>The memory that one push has reserved from a <see cref="PushBudget"/>. Not thread-safe.</summary>
 internal sealed class PushShare(MemoryAccount account) : IDisposable
 {
-    // Even a lone push may use only this part of the heap, and leaves the rest to the node.
+    // The share of the heap that pushes may use, even if there is only one. The rest is left to the node.
     private const double HeapPartMax = 0.75;
 
     private readonly MemoryReservation _memory = new(account);

@@ -9,7 +9,8 @@ internal static class PushReader
     /// length at no cost.</summary>
     private const int BufferMin = 16 * 1024;
 
-    /// <summary>A body briefly exists twice in memory: when its buffer grows, and when it is decoded.</summary>
+    /// <summary>The factor by which a body's size is reserved. It briefly exists twice in memory: when its buffer
+    /// grows, and when it is decoded.</summary>
     private const int Copies = 2;
 
     /// <param name="bytesMax">The size limit of the body, after gzip or deflate is decompressed.</param>

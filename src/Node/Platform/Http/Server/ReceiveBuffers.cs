@@ -15,7 +15,7 @@ internal sealed class ReceiveBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte
 
     private const int SmallBytes = 4096;
 
-    private int _large; // in use
+    private int _large; // the number of large buffers in use
 
     public override int MaxBufferSize => LargeBytes;
 
@@ -34,7 +34,7 @@ internal sealed class ReceiveBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte
 
     protected override void Dispose(bool disposing)
     {
-        // The buffers belong to the shared pool.
+        // There is nothing to release, because the buffers belong to the shared pool.
     }
 
     private sealed class LargeBuffer(ReceiveBuffers owner) : IMemoryOwner<byte>

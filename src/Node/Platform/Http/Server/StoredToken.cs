@@ -68,7 +68,7 @@ internal sealed class StoredToken
         }
 
         if (installation.Kind != InstallationKind.Container) return "sudo";
-        // A container does not know its own name. By default, its host name is its short id.
+        // Use the container's short id, because it does not know its own name. By default, its host name is that id.
         var id = container.Length >= ShortIdLength ? container[..ShortIdLength] : HostName.Short;
         return $"{installation.Engine} exec {id}";
     }
