@@ -8,8 +8,8 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <summary>How soon a change has to be saved.</summary>
 internal enum Urgency : byte { None, Soon, Now }
 
-/// <summary>The alerts, silences and counts that survive a restart. <see cref="AlertState"/> owns it, and shares it
-/// with its <see cref="Evaluator"/>.</summary>
+/// <summary>The alerts, silences and counts that survive a restart. <c>AlertState</c> owns it, and shares it with its
+/// <see cref="Evaluator"/>.</summary>
 internal sealed class AlertMemory
 {
     /// <param name="snapshot">The memory takes ownership of the snapshot, and modifies it.</param>

@@ -17,12 +17,12 @@ internal sealed record StoreLimits(long BytesMax)
     /// need.</summary>
     public const int SegmentRowsMax = 2048;
 
-    /// <summary>The size limit for merging a segment into a block. A merge needs about five times that much memory, so
-    /// larger pushes stay unmerged.</summary>
+    /// <summary>The size limit for merging a segment into a block. A merge needs about five times the size of its lines
+    /// in memory, so larger pushes stay unmerged.</summary>
     public const int MergedBytesMax = 16 << 20;
 
-    /// <summary>The free disk space that converting or recovering a file must leave. With less, <c>--store.copy</c>
-    /// would soon skip lines.</summary>
+    /// <summary>The free space that converting or recovering a file must leave, except on a small disk. With less,
+    /// <c>--store.copy</c> would soon skip lines.</summary>
     private const long DiskFreeMin = 272L << 20;
 
     private const long SmallDiskBytes = 256L << 20;
