@@ -7,10 +7,12 @@ namespace Weir.Node.Cluster;
 /// Thread-safe.</summary>
 internal sealed class ClockWatch(TimeProvider time)
 {
-    /// <summary>Smaller steps are harmless corrections by time synchronisation, and are ignored.</summary>
+    /// <summary>Clock steps smaller than this are harmless corrections by time synchronisation, and are
+    /// ignored.</summary>
     private static readonly TimeSpan StepMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a step is reported. After that, the clock's new time is accepted as correct.</summary>
+    /// <summary>How long a backward step of the clock is reported. After that, the new time is accepted as
+    /// correct.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();

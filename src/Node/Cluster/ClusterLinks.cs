@@ -63,7 +63,8 @@ internal sealed record ClusterLinks(
     /// <summary>The folder that operators back up; null unless this node is a writer of a fleet.</summary>
     public string? ClusterFolder { get; init; }
 
-    /// <summary>Null unless this node is a writer of a fleet.</summary>
+    /// <summary>Detects a second writer that runs from a copy of this one's storage folder. Null unless this node is a
+    /// writer of a fleet.</summary>
     public CopyWatch? Copies { get; init; }
 
     /// <summary>Returns whether this host cannot reach any writer. Null on other nodes.</summary>
@@ -75,7 +76,7 @@ internal sealed record ClusterLinks(
     /// <summary>Admin API routes that only this kind of node has.</summary>
     public IReadOnlyList<IAdminRoutes> Routes { get; init; } = [];
 
-    /// <summary>Tests the node's paths for <c>weir cluster check</c>; null outside a fleet.</summary>
+    /// <summary>Tests the node's network paths for <c>weir cluster check</c>; null outside a fleet.</summary>
     public INodeService? PathTests { get; init; }
 
     /// <summary>Middleware that sees each request to the admin endpoint first. Null if there is none.</summary>

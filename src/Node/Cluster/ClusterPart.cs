@@ -105,10 +105,11 @@ internal sealed class ClusterPart
 
     public NodeService Service { get; }
 
-    /// <summary>Null for a node without storage.</summary>
+    /// <summary>Counts the node's crashes and kills. Null for a node without storage.</summary>
     public UncleanExits? Exits { get; init; }
 
-    /// <summary>Null unless this node is a managed host.</summary>
+    /// <summary>Returns the state of the centrally managed configuration. Null unless this node is a managed
+    /// host.</summary>
     public Func<Protocol.Cluster.ManagedState>? DescribeManaged { get; set; }
 
     /// <summary>The admin API routes that answer for the whole fleet.</summary>
@@ -155,8 +156,8 @@ internal sealed class ClusterPart
             using var late = new CancellationTokenSource(FlushWithin, _time);
             await _delivery.FlushAsync(late.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // No other node has these lines, and the disk may be removed with this node. The stop delivers the newest
-            // lines.
+            // Wait for the backlog from before the drain: no other node has it, and the disk may be removed with this
+            // node. Newer lines are delivered during the stop.
             while (_delivery.Lanes.Any(lane => IsAwaited(lane, _time.GetElapsedTime(asked))))
                 await Task.Delay(DrainPoll, _time);
             _delivery.IsLastChance = true;

@@ -151,7 +151,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return null; // the enrolment reports an unreadable token
+            return null; // EnrolAsync reports an unreadable token
         }
     }
 

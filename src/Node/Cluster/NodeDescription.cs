@@ -23,7 +23,8 @@ internal sealed class NodeDescription(
 {
     private const int BlockedSourcesMax = 10;
 
-    /// <summary>This many lanes, each with an error of 300 characters, still fit into one message of 8 MiB.</summary>
+    /// <summary>The maximum number of lanes in a full listing. Even with an error of 300 characters each, they fit into
+    /// one message of 8 MiB.</summary>
     private const int ListedLanesMax = 12_000;
 
     public Func<bool> IsPromtail { get; init; } = () => false;
@@ -79,7 +80,7 @@ internal sealed class NodeDescription(
     {
         var state = new NodeState();
         AddLanes(state, ListedLanesMax);
-        foreach (var lane in state.Lanes) lane.Fault?.Facts.Remove("error"); // it is also in the last error
+        foreach (var lane in state.Lanes) lane.Fault?.Facts.Remove("error"); // LastError has the same text
         var configured =
             from destination in delivery.Destinations
             where !destination.Settings.IsLocal

@@ -38,7 +38,7 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
         var scraped = _scrapedSamples.Read(elapsed);
         return new TrafficState
         {
-            // The total includes the samples, so it must average them in the same way.
+            // The line counter includes samples. Replace their share with the one-minute average of ReadSamples.
             ReadLines = Math.Max(_readLines.Read(elapsed) - _readSamples.Read(elapsed), 0) + scraped,
             ReadBytes = _readBytes.Read(elapsed),
             ReadSamples = scraped,
@@ -56,7 +56,8 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
     {
         private const int WindowSeconds = 60;
 
-        // At most one reading per second. The first entry is the newest reading that is at least a whole window old.
+        // Readings of the running total, at most one per second. Those before the start of the window are dropped,
+        // except the newest.
         private readonly List<(double Seconds, double Total)> _readings = [(0, 0)];
         private double _seconds, _sum, _total;
 
@@ -79,7 +80,7 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
         public double Read(TimeSpan elapsed)
         {
             var sum = counters.Sum(metrics.Sum);
-            // The sum falls when the series of a deleted file or tenant are removed.
+            // Ignore a decrease: the sum falls when the series of a deleted file or tenant are removed.
             var more = Math.Max(sum - _sum, 0);
             _sum = sum;
             if (elapsed <= TimeSpan.Zero) return _rate;

@@ -8,7 +8,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster check</c>: tests all paths, and says whether the fleet survives a failure.</summary>
+/// <summary><c>weir cluster check</c>: tests the network paths of all nodes, and reports whether the fleet survives the
+/// loss of one writer.</summary>
 internal static class CheckCommand
 {
     /// <summary>If the output is piped, a progress line is printed once per this many polls.</summary>

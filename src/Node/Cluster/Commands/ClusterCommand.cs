@@ -8,8 +8,8 @@ namespace Weir.Node.Cluster.Commands;
 /// <summary><c>weir cluster</c>: creates a fleet, and adds and removes nodes.</summary>
 internal static class ClusterCommand
 {
-    /// <param name="create">This command and <paramref name="join"/> run a node, so the code that builds nodes supplies
-    /// them.</param>
+    /// <param name="create">The <c>create</c> subcommand. It and <paramref name="join"/> run a node, so the code that
+    /// builds nodes supplies them.</param>
     public static Command Create(Command create, Command join) => new(
         "cluster", "Create a fleet and manage its nodes and tokens.")
     {

@@ -123,7 +123,7 @@ internal static class ClusterLeaveCommand
         if (MembershipMarks.IsCopied(member)) return Outcome.Shared;
         var own = member.CreateCallerContext();
         string[] addresses = [.. member.Addresses];
-        // The other host may be linked to any writer, so all are asked before one revokes.
+        // Another host with the same certificate may be linked to any writer, so ask all writers before revoking it.
         var checks = await Task.WhenAll(addresses.Select(address => AskAsync(address, isCheck: true)));
         if (checks.Contains(Outcome.Shared)) return Outcome.Shared;
         foreach (var address in addresses.Where((_, index) => checks[index] == Outcome.Done))

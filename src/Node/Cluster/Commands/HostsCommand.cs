@@ -6,7 +6,7 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster hosts</c> lists the inventory.</summary>
+/// <summary><c>weir cluster hosts</c> lists the enrolled hosts with their status and backlog.</summary>
 internal static class HostsCommand
 {
     public const string Path = "/api/v1/hosts";

@@ -13,7 +13,8 @@ namespace Weir.Node.Cluster.Commands;
 /// <seealso href="docs/decisions/0074-helm-chart.md"/>
 internal static class PrepareSecretsCommand
 {
-    /// <summary>New Kubernetes nodes must be able to join, however long ago the last upgrade was.</summary>
+    /// <summary>Ten years, so that new Kubernetes nodes can still join long after the last upgrade has renewed the
+    /// token.</summary>
     private static readonly TimeSpan HostTokenLife = TimeSpan.FromDays(3650);
 
     public static Command Create()

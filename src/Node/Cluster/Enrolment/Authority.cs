@@ -34,7 +34,7 @@ internal sealed class Authority
     private static readonly X500DistinguishedName Name = new("CN=Weir cluster");
 
     private readonly ConcurrentDictionary<(string, string), string> _hidden = new();
-    private readonly ClusterSecret[] _secrets; // by generation
+    private readonly ClusterSecret[] _secrets; // indexed by the number of rotations
 
     public Authority(ClusterKey key)
     {
@@ -48,13 +48,13 @@ internal sealed class Authority
 
     public ClusterKey Key { get; }
 
-    /// <summary>The X and Y coordinates of the first key. They identify the cluster in tokens and
-    /// memberships.</summary>
+    /// <summary>The X and Y coordinates of the cluster's original public key. They identify the cluster in tokens and
+    /// memberships, also after a key rotation.</summary>
     public ByteString PublicKey => _secrets[0].PublicKey;
 
     public Trust Trust { get; }
 
-    /// <summary>The number of rotations.</summary>
+    /// <summary>The number of key rotations so far.</summary>
     public int Generation => _secrets.Length - 1;
 
     public bool IsRotating => Key.ConfirmedWriters.Count > 0;
@@ -105,7 +105,8 @@ internal sealed class Authority
         bearer.StartsWith(OperatorPrefix, StringComparison.Ordinal) ? TokenRole.Operator
         : bearer.StartsWith(ReaderPrefix, StringComparison.Ordinal) ? TokenRole.Reader : null;
 
-    /// <summary>Signs the token of an operator or reader. Its tenants and expiry are in its record.</summary>
+    /// <summary>Creates a signed operator or reader token. Its tenants and expiry are stored separately, in a
+    /// <c>TokenRecord</c>.</summary>
     /// <param name="id">"" for the unnamed operator token.</param>
     public string CreateBearer(TokenRole role, string id) => CreateBearer(_secrets[^1], role, id);
 

@@ -16,7 +16,7 @@ internal sealed class ClusterSecret
     {
         _secret = secret;
         var scalar = Derive("authority");
-        scalar[0] &= 0x7f; // below the order of the curve
+        scalar[0] &= 0x7f; // keeps the private key below the order of the curve
         using var pair = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = scalar });
         _signing = pair.ExportParameters(includePrivateParameters: true);
         PublicKey = ByteString.CopyFrom([.. _signing.Q.X!, .. _signing.Q.Y!]);

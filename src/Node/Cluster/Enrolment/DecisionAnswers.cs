@@ -13,7 +13,8 @@ internal sealed record EnrolledHost(
     DateTimeOffset? LastSeen = null, long BacklogBytes = 0, bool HasUndeliveredData = false, bool IsLowerBound = false,
     bool IsProblem = false)
 {
-    /// <summary>Problems come first, then the other absent hosts, the running ones and the retired ones.</summary>
+    /// <summary>Returns the host's sort order: problems first, then the other absent hosts, the running ones and the
+    /// retired ones.</summary>
     public int GetRank() => Status switch
     {
         _ when IsProblem => 0,

@@ -10,7 +10,8 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <summary>Exchanges a token for a certificate.</summary>
 internal static class Enroller
 {
-    /// <summary>Attempts for an address that times out. The first handshakes of a busy writer take seconds.</summary>
+    /// <summary>The maximum number of attempts for an address that times out. A busy writer's first handshakes take
+    /// seconds.</summary>
     private const int AttemptsMax = 4;
 
     /// <summary>Enrols a node, and stores its membership. An enrolled host keeps its key, so its id and any

@@ -29,7 +29,7 @@ internal sealed record FleetSettings
     /// <summary>The HTTP proxy through which a host reaches the writers.</summary>
     public ConfiguredProxy? Proxy { get; init; }
 
-    /// <summary>A host ignores its stored membership unless it is given a token.</summary>
+    /// <summary>If true, a host ignores its stored membership unless it is given a token.</summary>
     public bool IsStandaloneWithoutToken { get; init; }
 
     public bool HasToken => Token is not null || TokenFile is not null;

@@ -21,7 +21,8 @@ internal sealed class Membership
     /// it would accept the first key.</summary>
     private const uint RotatedVersion = 2;
 
-    /// <summary>How many addresses of absent writers are kept. These writers may be the first to return.</summary>
+    /// <summary>How many addresses are kept of writers that a new directory omits. After an outage, they may be the
+    /// first to return.</summary>
     private const int FormerWritersMax = 16;
 
     private readonly Lock _gate = new();

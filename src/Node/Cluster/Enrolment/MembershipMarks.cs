@@ -9,7 +9,8 @@ internal static class MembershipMarks
 {
     public static bool IsRevoked(Membership member) => File.Exists(GetPath(member, Refusals.Revoked));
 
-    /// <summary>True on the original and on the copy: a writer cannot tell them apart.</summary>
+    /// <summary>Whether a writer has reported two hosts with this certificate. It cannot tell the original from the
+    /// copy.</summary>
     public static bool IsCopied(Membership member) => File.Exists(GetPath(member, Refusals.Twin));
 
     /// <summary>Stores a mark if the host was rejected as revoked or copied. Ignores all other reasons.</summary>

@@ -46,7 +46,7 @@ internal static class NodeCertificates
         {
             var parts = new AsnReader(certificate.RawDataMemory, AsnEncodingRules.DER).ReadSequence();
             var signed = parts.ReadEncodedValue();
-            _ = parts.ReadEncodedValue(); // the algorithm: only one is accepted
+            _ = parts.ReadEncodedValue(); // skip the signature algorithm: only one is accepted
             using var key = OpenVerifier(authority);
             var isSigned = key.VerifyData(
                 signed.Span, parts.ReadBitString(out _), HashAlgorithmName.SHA256,
@@ -89,8 +89,8 @@ internal static class NodeCertificates
         return endorsement.Signatures.Any(one => key.VerifyData(content, one.Span, HashAlgorithmName.SHA256));
     }
 
-    /// <summary>Returns the bytes that an endorsement signs. They cover every part of a certificate that Weir reads,
-    /// because the first key may have leaked.</summary>
+    /// <summary>Returns the bytes that a rotated key signs to endorse a certificate. They cover every part that Weir
+    /// reads, because the original key, which signs the certificate itself, may have leaked.</summary>
     public static byte[] GetEndorsedContent(
         PublicKey key, byte[] grant, DateTimeOffset expiresAt, Endorsement endorsement)
     {

@@ -31,7 +31,7 @@ internal sealed class TokenWatcher(
                 problem = failure.Message;
             }
 
-            // Also after a failed save: the new certificate is in use, and is saved in the background.
+            // Report a new certificate even if saving it failed: it is already in use, and is saved in the background.
             if (member.Stored.Certificate != before.Certificate) replaced();
             if (problem is not null && problem != logged) MembershipFinder.WarnOfUnusedToken(log, problem);
             logged = problem;

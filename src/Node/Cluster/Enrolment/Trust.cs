@@ -10,7 +10,7 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <param name="Rotated">The current key; null when the first one has never been rotated.</param>
 internal sealed record Trust(ByteString Cluster, Endorsement? Rotated = null)
 {
-    /// <summary>The number of rotations.</summary>
+    /// <summary>The number of key rotations so far.</summary>
     public int Generation => Rotated?.Generation ?? 0;
 
     /// <summary>A short name of the current key; "" for the first one.</summary>

@@ -16,7 +16,7 @@ internal sealed class WriterChannel : IDisposable
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ProbeWithin = TimeSpan.FromSeconds(5);
 
-    // The writer pings more often, and its pings also show that the connection is alive.
+    // The idle time before a keep-alive ping. The writer pings more often, which also proves the connection alive.
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(20);
 
@@ -100,7 +100,7 @@ internal sealed class WriterChannel : IDisposable
         {
             cancel.ThrowIfCancellationRequested();
 
-            // A writer of 0.6.0 lacks the call, but it has answered.
+            // A writer of release 0.6.0 does not implement the probe, but its response proves that it is reachable.
             if (failure.StatusCode != StatusCode.Unimplemented)
                 result.Cause = IsTimeout(failure) ? "timeout" : Describe(failure);
         }

@@ -47,7 +47,7 @@ internal static class FailedStartReport
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            return null; // a start with a valid configuration reports this
+            return null; // the next start with a valid configuration reports the unreadable file
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class HostSide : IDisposable
     private readonly Membership _member;
     private readonly NodeEvents _events;
     private readonly Signal _learned = new();
-    private readonly StoredMembership _saved; // as it was at the start
+    private readonly StoredMembership _saved; // the membership as it was at startup
 
     /// <param name="linkTrouble">Returns why no writer has sent its endpoints, or null if one has.</param>
     public HostSide(

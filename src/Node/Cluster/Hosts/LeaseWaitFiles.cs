@@ -6,8 +6,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Cluster.Hosts;
 
 /// <summary>Keeps one small file for each lane that waits for a lease.</summary>
-/// <remarks>The processes of one boot share the monotonic clock and the page cache. A file counts only in the boot
-/// that wrote it, so it needs no sync, and a step of the wall clock has no effect.</remarks>
+/// <remarks>Times are stored as monotonic timestamps, so a step of the wall clock has no effect. A file is valid only
+/// until the next reboot, so it needs no fsync.</remarks>
 /// <param name="clock">Identifies the monotonic clock; null if that is unknown, and then nothing is stored.</param>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class LeaseWaitFiles(string folder, string? clock, IProcessLog log) : ILeaseWaits

@@ -8,10 +8,11 @@ namespace Weir.Node.Cluster.Hosts;
 /// an idle host does no work.</summary>
 internal sealed class LedgerReporter
 {
-    /// <summary>Summing a large backlog is slow. Pausing this many times as long limits it to 1 % of a core.</summary>
+    /// <summary>The pause after reading the ledger is at least this many times the duration of the read. That limits
+    /// the slow summing of a large backlog to 1 % of a core.</summary>
     private const int PauseFactor = 100;
 
-    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(9); // every second report
+    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(9); // about two report intervals
 
     private readonly SqliteSpool _spool;
     private readonly DateTimeOffset _spoolCreatedAt;
@@ -36,7 +37,7 @@ internal sealed class LedgerReporter
         return _latest;
     }
 
-    /// <summary>Call it after the last commit, while the spool is open.</summary>
+    /// <summary>Reads the final summary. Call it after the last commit, while the spool is open.</summary>
     public async Task<ByteString> ReadFinalAsync()
     {
         await _reading;
@@ -56,7 +57,7 @@ internal sealed class LedgerReporter
         }
         catch (IOException)
         {
-            return ByteString.Empty; // the ledger names the host as not counted
+            return ByteString.Empty; // the fleet's ledger then lists this host as not counted
         }
     }
 
@@ -71,7 +72,7 @@ internal sealed class LedgerReporter
         }
         catch (IOException)
         {
-            _isOutdated = true; // the spool reports the failing disk
+            _isOutdated = true; // retry later; the spool itself reports the failing disk
         }
 
         // The first lines of a new host are reported without a pause.

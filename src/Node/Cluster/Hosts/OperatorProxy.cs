@@ -42,7 +42,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
 
     private static bool IsPublic(PathString path) => PagePaths.Contains(path) || ProbePaths.All.Contains(path.Value);
 
-    // Routing ignores case, so this must too.
+    // Compare in lower case, because ASP.NET's routing ignores case too.
     public static bool IsAboutFleet(PathString path) =>
         path.Value?.ToLowerInvariant().Split('/') is ["", "api", "v1", var first, .. var rest]
         && !rest.Contains("..") && (FleetPaths.Contains(first) || (first == "lanes" && rest.Length > 0));
@@ -100,7 +100,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
 
     private static async Task CopyAsync(HttpResponseMessage answer, HttpContext context)
     {
-        // A live tail may be idle indefinitely.
+        // Disable Kestrel's minimum data rate, because a live tail may be idle indefinitely.
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate) rate.MinDataRate = null;
         context.Response.StatusCode = (int)answer.StatusCode;
         foreach (var (name, values) in answer.Headers.Concat(answer.Content.Headers))

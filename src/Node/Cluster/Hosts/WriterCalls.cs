@@ -13,8 +13,8 @@ namespace Weir.Node.Cluster.Hosts;
 internal sealed class WriterCalls(Membership member, IMaterializer streams, TimeProvider time, ConfiguredProxy? proxy)
     : IWriterCalls, IDisposable
 {
-    /// <summary>Above this number, all channels are recreated. Writers in containers change their addresses
-    /// often.</summary>
+    /// <summary>Above this number of cached connections, the cache is cleared. Writers in containers change their
+    /// addresses often.</summary>
     private const int ChannelsMax = 256;
 
     /// <summary>A connection counts as silent after this time. Even on a slow link, a writer sends a message every 4 s
@@ -68,7 +68,7 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
         {
             if (_connections.GetValueOrDefault(address) is not { IsSilent: true }) return;
 
-            // A NAT gateway that loses its table breaks the connections to all writers.
+            // Drop the other silent connections too: a NAT gateway that loses its table breaks all of them.
             foreach (var (other, connection) in _connections)
                 if (connection.IsSilent) _connections.Remove(other);
         }

@@ -6,14 +6,14 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The cluster singleton of alerting. The writer on which it lives evaluates the rules and notifies.</summary>
 internal static class AlertSingleton
 {
-    /// <summary>In a mixed fleet, this role keeps the singleton on the writers that can run it.</summary>
+    /// <summary>The Akka role of the writers that can run the singleton. Writers of older releases lack it.</summary>
     public const string Role = "alerts";
 
     /// <param name="ready">Completes when the writer knows its inventory of hosts.</param>
     /// <returns>A function that returns whether the singleton runs on this writer.</returns>
     public static Func<bool> Register(WriterCluster cluster, Task ready)
     {
-        var instances = 0; // the actor of a system that was replaced can stop late
+        var instances = 0; // a count, because the actor of a replaced system can stop late
         Action<int> add = change => Interlocked.Add(ref instances, change);
         cluster.Starting += system => system.ActorOf(
             ClusterSingletonManager.Props(

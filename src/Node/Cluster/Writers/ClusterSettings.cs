@@ -23,8 +23,8 @@ internal sealed record ClusterSettings(
     /// <summary>Prefixes of the Akka roles in which members publish their id and their address for hosts.</summary>
     public const string IdRole = "id-", AddressRole = "at-";
 
-    // Each setting differs from Akka's default, which is in parentheses. None of them delays a lane: while the cluster
-    // names no owner for a slot, a writer stands in.
+    // Akka settings that differ from the defaults, which are in parentheses. None of these timings delays a lane: while
+    // the cluster names no owner for a slot, another writer serves it temporarily.
     private const string Tuning = """
         akka.cluster {
           # (1s each) The defaults cost an idle writer three times as much CPU time.
@@ -92,7 +92,7 @@ internal sealed record ClusterSettings(
         }
         """;
 
-    /// <summary>The family to which the names of other writers are resolved.</summary>
+    /// <summary>The address family (IPv4 or IPv6) to which the names of other writers are resolved.</summary>
     public AddressFamily NameFamily { get; init; } = Address.Family;
 
     public ActorSystem CreateSystem(IProcessLog log, TimeProvider time)

@@ -22,7 +22,8 @@ internal sealed class ConfigRoutes(
 {
     private const int UserLengthMax = 64;
 
-    /// <summary>Long enough for the cluster to replace a coordinator that has died.</summary>
+    /// <summary>How long a change waits for the rollout coordinator. It is long enough to replace one that has
+    /// died.</summary>
     private static readonly TimeSpan CoordinatorWithin = TimeSpan.FromSeconds(40);
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
@@ -160,7 +161,8 @@ internal sealed class ConfigRoutes(
 
     private async Task<ChangeAnswer> SendAsync(ChangeRequest request, CancellationToken cancel)
     {
-        // A call that broke may have taken effect, and a repeated rollback would go back twice.
+        // Stop retrying once the latest rollout changes: a failed call may have taken effect, and a repeated rollback
+        // would go back twice.
         var (before, deadline) = (ReadLatest(), time.GetUtcNow() + CoordinatorWithin);
         for (var attempt = 0; time.GetUtcNow() < deadline && ReadLatest() == before; attempt++)
         {

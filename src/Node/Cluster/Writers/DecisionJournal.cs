@@ -17,25 +17,25 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
     /// <summary>The number of decisions between two snapshots, and so roughly the most that a start replays.</summary>
     public const int SnapshotEvery = 10_000;
 
-    /// <summary>A decision larger than this, such as one with a month of ledger totals, counts as several towards the
-    /// next snapshot.</summary>
+    /// <summary>Each this many bytes of a decision count as one more decision towards the next snapshot. Ledger totals,
+    /// for example, are large.</summary>
     private const int DecisionBytes = 1024;
 
     private static readonly TimeSpan RestartMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan VerifyEvery = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long backlog reports are collected for one event, because those of one round arrive one by
-    /// one.</summary>
+    /// <summary>How long the backlog reports of hosts are collected, so that those arriving together are stored as one
+    /// event.</summary>
     private static readonly TimeSpan GatherFor = TimeSpan.FromSeconds(1);
 
     private readonly IActorRef _self = Context.Self;
     private readonly StoredDecisions _stored = new();
-    private readonly Dictionary<string, ClusterDecision> _reports = []; // by subject; they wait for a shared event
+    private readonly Dictionary<string, ClusterDecision> _reports = []; // backlog reports to store, by subject
     private long _extraSinceSnapshot; // extra weight of large events since the last snapshot
     private long _snapshotAt; // sequence number of the last snapshot attempt
     private long _keptAt; // sequence number of the last stored snapshot
-    private long _gaps; // sequence numbers after that snapshot that had no event at the recovery
+    private long _gaps; // unused sequence numbers after that snapshot, found at the recovery
     private long _replayed;
     private int _pending; // events that are being written
     private volatile bool _isRecovered;
@@ -127,7 +127,7 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
                 break;
             // Akka logs a failed snapshot or deletion. The events are still stored, and the next snapshot tries again.
             case ClusterDecision or DeleteMessagesSuccess or DeleteSnapshotsSuccess: break;
-            case Flush flush: // requeued, to follow the decisions that the recovery has posted
+            case Flush flush: // requeue it behind the decisions that the recovery has posted
                 Self.Forward(new Queued(flush));
                 break;
             case Queued(var flush):
@@ -141,7 +141,7 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        // The decisions before a damaged event still count. After a timeout, the next attempt can read the rest.
+        // Apply the decisions read before a damaged event. Not after a timeout: the next attempt can read all.
         if (!JournalDatabase.IsTimeout(reason)) _stored.MergeInto(decisions);
         health.NoteRecoveryFailure(reason);
     }
@@ -234,7 +234,7 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
             return;
         }
 
-        // An outage changes the backlogs of all hosts at once.
+        // Collect backlog reports into one event, because an outage changes the backlogs of all hosts at once.
         _reports[subject] = decision;
         if (!Timers.IsTimerActive(nameof(StoreReports))) ScheduleReports(GatherFor);
     }
@@ -273,8 +273,8 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
         SaveSnapshot(_stored.CreateSnapshot());
     }
 
-    /// <summary>Keeps the previous snapshot and the events after it. So the first snapshot deletes nothing, and release
-    /// 0.2, which reads only events, can still be restored after an upgrade.</summary>
+    /// <summary>Deletes what the previous snapshot covers, but keeps that snapshot and the later events. The first
+    /// snapshot thus deletes nothing, so a downgrade to release 0.2, which reads only events, stays possible.</summary>
     private void DeleteUpTo(long previous)
     {
         if (previous == 0) return;

@@ -8,7 +8,7 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>A set of decisions as an Akka CRDT. Two sets merge by the rule of <see cref="Decisions"/>.</summary>
 internal sealed class DecisionSet : IReplicatedData<DecisionSet>
 {
-    // Sorted, because writers compare the hashes of the serialized set.
+    // The decisions by subject. Sorted, because writers compare the hashes of the serialized set.
     private readonly ImmutableSortedDictionary<string, ClusterDecision> _bySubject;
 
     private DecisionSet(ImmutableSortedDictionary<string, ClusterDecision> bySubject) => _bySubject = bySubject;
@@ -22,7 +22,7 @@ internal sealed class DecisionSet : IReplicatedData<DecisionSet>
     public bool Covers(ClusterDecision decision) =>
         !Decisions.Wins(decision, _bySubject.GetValueOrDefault(Decisions.SubjectOf(decision)));
 
-    /// <summary>Returns the set with these decisions merged in, without the records that an expiry covers. Every writer
+    /// <summary>Returns the set with these decisions merged in, and without the records of expired hosts. Every writer
     /// drops the same records, so the sets still converge.</summary>
     public DecisionSet With(IEnumerable<ClusterDecision> decisions)
     {

@@ -22,7 +22,8 @@ internal sealed class DecisionSync(
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
 
-    /// <summary>Long enough for a restart of the journal after a write on a broken connection.</summary>
+    /// <summary>How long a stop tries to store the decisions. It allows for a restart of the journal after a broken
+    /// connection.</summary>
     private static readonly TimeSpan StoreAtStopWithin = TimeSpan.FromSeconds(8);
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(2));
@@ -80,7 +81,7 @@ internal sealed class DecisionSync(
         if (start != FirstStart.Done) side.Store(stored => stored.FirstStart = FirstStart.Done);
         _ready.TrySetResult();
 
-        // Gossip needs the actor port. Without that, the others and their hosts would never learn of a new writer.
+        // Announce a new writer over gRPC. If the actor port is blocked, gossip would never tell the others of it.
         var own = decisions.Find($"writer/{member.Id}");
         if (start != FirstStart.Done && own is not null) await PublishAsync([own]).WaitAsync(cancel);
     }
@@ -113,7 +114,7 @@ internal sealed class DecisionSync(
         return (await storing, [.. others.Where((_, i) => !sent[i]).Select(one => one.Name)]);
     }
 
-    /// <returns>Whether the writer need not ask again.</returns>
+    /// <returns>False if the writer should try again to fetch the decisions.</returns>
     private async Task<bool> TryFetchAsync(FirstStart start, CancellationToken cancel)
     {
         string[] others = [.. member.Addresses.Except([writers.Self.Address])];
@@ -122,7 +123,8 @@ internal sealed class DecisionSync(
         await fetchingKey;
         if (keys.IsLeftOut || start == FirstStart.Done || replies.Contains(Reply.Complete)) return true;
         if (replies.Contains(Reply.OlderRelease)) return await cluster.TryReadDecisionsAsync(cancel);
-        // The cluster is new if all its writers are new. An address that leads back here may be a load balancer.
+        // Found a new cluster only if every known address answers, and no writer has decisions. An answer from this
+        // writer alone proves nothing, because the address may be a load balancer.
         return start == FirstStart.Founding && !replies.Contains(Reply.None)
             && (replies.Count == 0 || replies.Contains(Reply.Incomplete));
     }

@@ -6,7 +6,8 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Sends detour requests over gRPC to the writers that are linked to this one.</summary>
+/// <summary>Sends requests over gRPC to the linked writers, for detours around an endpoint that this writer cannot
+/// reach.</summary>
 internal sealed class DetourPeers(KnownWriters known, WriterCalls calls, TimeProvider time) : IDetourPeers
 {
     private static readonly TimeSpan AnswerWithin = EndpointTest.Within + TimeSpan.FromSeconds(2);

@@ -32,7 +32,7 @@ internal sealed class EnrolmentService(
         {
             Certificate = authority.Issue(EnrolmentCheck.ReadKey(request)!, grant, now),
             Key = grant.IsWriter ? authority.Key : null,
-            // The directory gets its endpoints on the first link, when the host has named its own endpoints.
+            // Omit the endpoints. The host gets them on its first link, after it has reported its own.
             Directory = new FleetDirectory { Writers = { directory.Writers } },
             Endpoints = { directory.Endpoints },
         };

@@ -24,7 +24,7 @@ internal sealed class HistoryRoutes(ActionHistory history) : IAdminRoutes
     public async Task ServeAsync(HttpContext context, RequestDelegate next, PathString path, string actor)
     {
         if (HttpMethods.IsPost(context.Request.Method) && OperatorProxy.IsAboutFleet(path)
-            && path != FleetPlanRoutes.Route && path != CheckReport.FleetRoute) // these change nothing
+            && path != FleetPlanRoutes.Route && path != CheckReport.FleetRoute) // read-only POSTs
         {
             // Record it before the response is sent, so that a client that has the response also finds the entry.
             context.Response.OnStarting(() =>

@@ -8,13 +8,14 @@ namespace Weir.Node.Cluster.Writers;
 /// <param name="location">The path or the server, for the remedy.</param>
 internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvider time)
 {
-    /// <summary>A recovery that reads nothing for so long has failed, even if it is still trying.</summary>
+    /// <summary>A replay of the journal that reads nothing for this long counts as failed, even if it is still
+    /// trying.</summary>
     public static readonly TimeSpan StallMax = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Fault? _trouble;
-    private ITimer? _stall; // while a recovery runs
+    private ITimer? _stall; // non-null while a recovery runs
     private volatile bool _hasRecovered;
 
     private readonly Metric _failures = events.Metrics.Counter(
@@ -94,8 +95,8 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
         _tried.TrySetResult();
     }
 
-    /// <summary>The database has lost writes that it had confirmed. They are stored again, so this is no fault.
-    /// </summary>
+    /// <summary>Logs that the database has lost confirmed writes. The journal stores them again, so no fault is
+    /// raised.</summary>
     public void NoteLoss(long rows) => events.Log.Write(LogSeverity.Warn, "cluster",
         "the database has lost its latest changes, as after a failover: storing the decisions again",
         new LogField("lost_rows", rows));

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Keeps a link to each other writer. States, requests and tails go over these, so that Akka's port carries
-/// only small messages. Of two writers, the one with the lower id calls first.</summary>
+/// <summary>Keeps a gRPC link to each other writer. Node states, requests and live tails use these links, so that
+/// Akka's port carries only small messages. Of two writers, the one with the lower id calls first.</summary>
 internal sealed class PeerLinks(
     string self, IWriterCalls calls, MessageRouter router, OpenLinks open, Func<string, bool> isMember,
     Func<string, bool> isLinked, TimeProvider time)
@@ -16,7 +16,7 @@ internal sealed class PeerLinks(
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2));
 
-    private readonly Dictionary<string, string> _addresses = new(StringComparer.Ordinal); // by id
+    private readonly Dictionary<string, string> _addresses = new(StringComparer.Ordinal); // by writer id
     private readonly Signal _met = new();
 
     public void Meet(WriterMember writer)

@@ -53,7 +53,7 @@ internal sealed class PeerService(
 
     public override Task<ClusterKey> ReadKey(Hello request, ServerCallContext context)
     {
-        // Read first: a caller that is admitted under the old key must not get the new one.
+        // Read the key before checking the caller, so that a caller admitted under the old key cannot get the new one.
         var key = keys.Authority.Key;
         door.RequireWriter(context);
         return Task.FromResult(key);

@@ -63,7 +63,7 @@ internal sealed class RevisionSync(
     {
         for (var failures = 0; ;)
         {
-            var isWhole = journal.HasRecovered; // a part of the history does not show which files are unused
+            var isWhole = journal.HasRecovered; // prune only if the whole rollout history is loaded
             var used = log.RevisionIds;
             var missing = used.FindAll(id => store.Find(id) is null);
             foreach (var writer in Others.OrderByDescending(one => writers.IsRunning(one.Id)))

@@ -123,7 +123,7 @@ internal sealed class RolloutCoordinator(
         var answer = new ChangeAnswer { Rollout = history.DraftApply(revision.Id, request.Author, request.TrialMs) };
         (answer.Rollout.ConsentMs, answer.Rollout.Controls) = (request.ConsentMs, request.Controls);
         answer.Warnings.Add((await revisions.DistributeAsync(revision)).Select(DescribeMissingFiles));
-        // A CI job may apply the same folder after every commit.
+        // Start no rollout if the revision is already applied and healthy: a CI job may apply it after every commit.
         if (history.Latest is { State: RolloutState.Complete } latest && latest.Revision == revision.Id
             && HostAhead is null && !members.All.Any(host => host.State.Managed?.Failure.Length > 0
                 || host.State.Faults.Any(fault => fault.Code == RolloutFaults.DropsEverything.Code)))
@@ -157,7 +157,7 @@ internal sealed class RolloutCoordinator(
 
             rollout = _current.Value.Rollout;
             if (!rollout.ReadFiles(record)) return true;
-            // After a takeover, hosts that are still reconnecting would be mistaken for offline ones.
+            // A new coordinator waits before it advances a rollout, or reconnecting hosts would count as offline.
             var isSettled = record.Id == _startedHere
                 || time.GetElapsedTime(_activatedAt) >= MembershipLimits.HeardAgainWithin;
             if (record.State == RolloutState.Running && isSettled

@@ -10,7 +10,8 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Places writer actors with Akka.Cluster.Sharding. A shard is a slot's number, so the actors of all endpoints
 /// and tenants of one host are on one writer.</summary>
-/// <param name="own">The node's own actor system, for stand-ins.</param>
+/// <param name="own">The node's own actor system. It runs stand-ins, which serve a slot while the cluster names no
+/// owner.</param>
 internal sealed class ShardedSlots(ActorSystem own, Func<WriterActorParts> parts) : ISlotPlacement
 {
     /// <summary>The maximum number of shards that move at once when a writer joins. A move costs each of their lanes

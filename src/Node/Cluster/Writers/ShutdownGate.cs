@@ -9,7 +9,8 @@ namespace Weir.Node.Cluster.Writers;
 /// writer leaves.</summary>
 internal sealed class ShutdownGate
 {
-    /// <summary>Akka continues with the next phase after this timeout.</summary>
+    /// <summary>Makes the timeout of the first shutdown phase practically infinite. Otherwise Akka would go on to the
+    /// next phase.</summary>
     public const string Settings = $"akka.coordinated-shutdown.phases.{FirstPhase}.timeout = 3650d";
 
     private const string FirstPhase = CoordinatedShutdown.PhaseBeforeServiceUnbind;

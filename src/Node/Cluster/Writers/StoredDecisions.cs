@@ -27,7 +27,7 @@ internal sealed class StoredDecisions
         foreach (var decision in CreateSnapshot().Decisions) decisions.Merge(decision);
     }
 
-    /// <summary>Returns the stored decisions, after dropping the records that a stored expiry covers.</summary>
+    /// <summary>Returns the stored decisions, after dropping the records of expired hosts.</summary>
     public ClusterDecisions CreateSnapshot()
     {
         foreach (var (subject, decision) in _bySubject)

@@ -12,8 +12,8 @@ internal sealed class TokenAccess(
     WriterKeys keys, TokenRegistry tokens, WriterDoor door, HistoryRoutes history, Task ready,
     RefusalEvents refusals, TimeProvider time)
 {
-    /// <summary>The longest that one request with a named token may last. A timer cannot wait for more than 49
-    /// days.</summary>
+    /// <summary>The longest that one request with a named token may last. It is below the 49 days that a timer can
+    /// wait.</summary>
     private static readonly TimeSpan RequestLifeMax = TimeSpan.FromDays(45);
 
     private static readonly Refusal WrongToken = Refusals.Of("operator_token",
@@ -38,7 +38,7 @@ internal sealed class TokenAccess(
             refusals.Refused(refusal, caller.Name);
         }
 
-        // A forgotten browser tab with an expired token is routine, so that is not counted as a refused host.
+        // An expired token is rejected without counting a refusal, because forgotten browser tabs often send one.
         if ((refusal ?? tokens.Check(id!)) is { } refused)
         {
             await ForbidAsync(context, refused.Text);
@@ -79,7 +79,7 @@ internal sealed class TokenAccess(
         await _reading.RunAsync(token.Id, async ended =>
         {
             await using var abort = ended.Register(context.Abort);
-            // The token may have been revoked or rotated out before this request was registered.
+            // Check the token again: it may have been revoked or rotated out before this request was registered.
             var refusal = IsRotatedOut(context.Request) ? Refusals.RotatedToken : tokens.Check(token.Id);
             await (refusal is null ? next(context) : ForbidAsync(context, refusal.Text));
         }, expired.Token);

@@ -24,7 +24,8 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The cluster moves the slot to another writer.</summary>
+    /// <summary>Asks the actor to close its slot, because the slot moves to another writer or the stand-in's time is
+    /// over.</summary>
     public sealed record HandOver : INoSerializationVerificationNeeded;
 
     private sealed record LookWhetherIdle;

@@ -66,7 +66,8 @@ internal sealed class WriterCluster(
     public WriterMembership ReadMembership() => _actorAddress.Length > 0 && _system is { } system
         ? MemberWatcher.Describe(Akka.Cluster.Cluster.Get(system).State) : new WriterMembership("", []);
 
-    /// <summary>Another writer has introduced itself.</summary>
+    /// <summary>Handles an introduction from another writer, and wakes the join loop if that writer's cluster takes
+    /// precedence.</summary>
     public void Meet(Introduction other)
     {
         var self = Self;
@@ -123,8 +124,8 @@ internal sealed class WriterCluster(
         await FollowNamesAsync([settings.Address.Advertised], cancel);
         while (true)
         {
-            // Akka checks a certificate only when a connection opens, and cannot close its connections on request.
-            // Only a new actor system ends those that were opened with the old key.
+            // Replace the actor system when the key changes. Akka checks a certificate only when a connection opens,
+            // and has no other way to close the connections that were opened with the old key.
             var superseded = settings.Keys.Superseded;
             await using var waking = superseded.Register(_changed.Set);
             var current = settings with { NameFamily = _nameFamily };
@@ -190,7 +191,7 @@ internal sealed class WriterCluster(
                     await _changed.WaitAsync(wait.Duration, time, cancel);
                     break;
                 case JoinStep.Restart restart:
-                    // A downed writer is not told whom it has lost, and pings would need 40 s to find the dead links.
+                    // Report the former members as lost. Akka does not after a downing, and pings would need 40 s.
                     foreach (var member in lastMembers.Except(_members)) Lost?.Invoke(member.Id);
                     events.Log.Write(LogSeverity.Warn, "cluster", Describe(restart.Reason));
                     return;
@@ -198,8 +199,8 @@ internal sealed class WriterCluster(
         }
     }
 
-    /// <summary>Lists the known writers that are not members, and the members that have not settled yet. Akka watches
-    /// the rest.</summary>
+    /// <summary>Lists the addresses to query: known writers that are not members, and members whose membership is not
+    /// confirmed yet. Akka monitors the rest.</summary>
     private List<string> ListAddressesToAsk() =>
     [
         .. remembered().Except(_members.Select(member => member.Address)).Union(_watch.ListUnsettled())
@@ -246,7 +247,7 @@ internal sealed class WriterCluster(
     {
         _actorAddress = "";
         slots.Use(null);
-        // A single writer has no one to hand over to.
+        // Leave gracefully only if there is another writer to hand over to.
         if (_members.Count > 1)
             await gate.LeaveAsync().WaitAsync(LeaveWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         else if (journal.Tried.IsCompleted && journal.Trouble is null && !system.WhenTerminated.IsCompleted)

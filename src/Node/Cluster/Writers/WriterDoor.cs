@@ -78,11 +78,12 @@ internal sealed class WriterDoor(
     private Refusal? FindRefusal(Known known)
     {
         if (known.Caller is not { } caller) return Unknown;
-        // A writer can issue its own certificate, so the expiry date would prove nothing.
+        // Skip the expiry check for writers: they can issue their own certificates.
         if (caller.IsWriter) return known.Issuer == Issuer.Current ? null : Refusals.RotatedKey;
         var record = decisions.Find($"host/{caller.Id}");
         if (record?.Revoked is not null) return Refusals.Revoked;
-        // A thief of the old key can issue certificates, but not for the keys of the hosts that were enrolled.
+        // During a rotation, accept the old key only for enrolled hosts. A thief of that key can issue certificates,
+        // but not with their ids.
         if ((known.Issuer, record) is (Issuer.RotatedOut, _) or (Issuer.BeingRotated, null)) return Refusals.RotatedKey;
         return known.ExpiresAt >= time.GetUtcNow() ? null : Refusals.Of("expired_certificate",
             $"the writer rejected the host because its certificate expired at {known.ExpiresAt:u}",

@@ -64,7 +64,7 @@ internal static class WriterGauges
             "weir_fleet_stranded_hosts", "Stopped and missing hosts that left undelivered data behind.").With();
         metrics.OnCollect(() =>
         {
-            // Hosts that cannot start or are behind an unreachable writer must fire the alert rules for missing hosts.
+            // Count hosts that cannot start, or whose writer is unreachable, as missing, so that alerts fire.
             var current = inventory.Current.Select(host =>
                 host.LostWriter is null && !host.CannotStart ? host : host with { Status = HostStatus.Missing })
                 .ToList();

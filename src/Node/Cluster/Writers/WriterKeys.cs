@@ -15,7 +15,7 @@ internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessL
 {
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
 
-    /// <summary>A rotation that stays open for longer is reported.</summary>
+    /// <summary>A key rotation that is still unfinished after this time is reported as a fault.</summary>
     private static readonly TimeSpan FinishWithin = TimeSpan.FromHours(24);
 
     private readonly Lock _gate = new();

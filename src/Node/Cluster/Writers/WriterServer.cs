@@ -13,16 +13,16 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The port of a writer that hosts and other writers call: gRPC over TLS.</summary>
 internal sealed class WriterServer : IAsyncDisposable
 {
-    /// <summary>A host needs one connection, or more if it has over 1,000 active lanes.</summary>
+    /// <summary>The limit on connections. A host needs one, or more if it has over 1,000 active lanes.</summary>
     private const int ConnectionsMax = 200_000;
 
     private const int CallsPerConnectionMax = 1000;
 
-    /// <summary>How much of a call a caller can send before the writer reads it. This limits one offer to 10 MB per
-    /// second at a round trip of 50 ms.</summary>
+    /// <summary>The HTTP/2 flow-control window of one call. It limits an offer to 10 MB per second at a round trip of
+    /// 50 ms.</summary>
     private const int CallWindowBytes = 512 * 1024;
 
-    // A host that has vanished is shown as gone after these two intervals plus six seconds.
+    // HTTP/2 keep-alive. A host that has vanished is shown as gone after PingAfter, PongWithin and six more seconds.
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(10);
 
@@ -42,7 +42,7 @@ internal sealed class WriterServer : IAsyncDisposable
         // Connection processing never blocks, so run it inline: each thread switch would wake a thread.
         builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
         ReceiveBuffers.AddTo(builder.Services);
-        // The default lifetime would stop the server on a signal, while hosts still wait for their outcomes.
+        // Replace the default lifetime, which would stop the server on a signal while hosts await their outcomes.
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddSingleton(peers);
         builder.Services.AddSingleton(revisions).AddRoutingCore();

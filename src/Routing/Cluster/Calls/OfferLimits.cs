@@ -11,20 +11,20 @@ internal static class OfferLimits
     /// answered.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
 
-    /// <summary>The extra time that a host waits after the lease and the push timeout, to allow for clock
+    /// <summary>The extra time that a host waits for a lost writer's lease and push timeout to end, to allow for clock
     /// drift.</summary>
     public static readonly TimeSpan LeaseMargin = TimeSpan.FromSeconds(2);
 
     /// <summary>The heartbeat interval. It leaves 3 s of the lease for the answer.</summary>
     public static readonly TimeSpan HeartbeatEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often a writer tells a waiting host that it has no demand yet.</summary>
+    /// <summary>How often a writer tells a waiting host that it is not ready for the offer's bytes yet.</summary>
     public static readonly TimeSpan WaitsEvery = TimeSpan.FromSeconds(4);
 
     /// <summary>A call ends when the other side makes no progress for this long.</summary>
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(8);
 
-    /// <summary>A lane whose offers follow each other within this time keeps its call. The writer waits twice as
+    /// <summary>A lane reuses its gRPC call if its next offer follows within this time. The writer waits twice as
     /// long.</summary>
     public static readonly TimeSpan KeptCallIdleMax = TurnMax / 2;
 
@@ -32,8 +32,8 @@ internal static class OfferLimits
     /// push.</summary>
     public const int LineBytesMax = 1024 * 1024;
 
-    /// <summary>Replaces <see cref="LineBytesMax"/> while the writer reports spare capacity. Each offer costs two round
-    /// trips, and on both sides a third as much as 1 MiB of lines.</summary>
+    /// <summary>Replaces <see cref="LineBytesMax"/> while the writer reports spare capacity. Larger offers spread the
+    /// fixed cost of an offer: two round trips, and a third of the CPU time that 1 MiB of lines takes.</summary>
     public const int RoomyLineBytesMax = 8 * LineBytesMax;
 
     /// <summary>The maximum number of fragments in an offer. At 60 bytes each, a proposal is smaller than a

@@ -55,7 +55,7 @@ internal sealed class Outbox(long bytesMax)
         // Not disposed: a late post may still cancel it. It has no timer, and the registration below is disposed.
         var ended = new CancellationTokenSource();
         await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), ended);
-        _overflow = () => _ = ended.CancelAsync(); // the poster may hold a lock
+        _overflow = () => _ = ended.CancelAsync(); // asynchronous, because the caller of TryPost may hold a lock
         var sending = SendAsync(call, ended);
         try
         {

@@ -43,7 +43,7 @@ internal static class Refusals
     public static Refusal OfMalformed(string reason, string what) => Of(reason,
         $"the writer rejected {what}", "if the host runs Weir, report this as a bug");
 
-    /// <summary>For a refusal that is only logged, or printed by a command.</summary>
+    /// <summary>Creates a refusal without a fault, for one that is only logged or printed by a command.</summary>
     public static Refusal Of(string reason, string text) => new() { Reason = reason, Text = text };
 
     public static Refusal Of(string reason, string cause, string remedy) => new(Of(reason, $"{cause}; {remedy}"))

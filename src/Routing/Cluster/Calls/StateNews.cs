@@ -17,7 +17,7 @@ internal sealed class StateNews(TimeProvider time)
     {
         var plain = WithoutNoise(state);
         if (plain.Equals(_reported)) return false;
-        // A rollout waits for the reports of each wave.
+        // Report draining and changes of the managed configuration at once. A rollout waits for the latter.
         var isUrgent = state.IsDraining || !Equals(state.Managed, _reported?.Managed);
         if (_reported is not null && !isUrgent && time.GetElapsedTime(_reportedAt) < Gap) return false;
         (_reported, _reportedAt) = (plain, time.GetTimestamp());
