@@ -97,7 +97,7 @@ public sealed class Participation
         ];
         foreach (var task in work)
         {
-            // SuppressThrowing alone would leave the caller's scheduling context.
+            // Stay on the caller's scheduler, which SuppressThrowing alone would not do.
             await task.ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
@@ -183,7 +183,7 @@ public sealed class Participation
         if (_members.Take(message, bytes) && message.From != Self.Id) Presence.Changed();
         foreach (var pause in message.State.Pauses)
         {
-            // A pause dated days ahead could not be undone by a later change.
+            // Skip a malformed pause, or one dated over a day ahead, which no later change could undo.
             var latest = _time.GetUtcNow().AddDays(1).ToUnixTimeMilliseconds();
             if (pause.Lane.Length > LanePauses.IdLength || pause.ChangedAtMs < 0 || pause.ChangedAtMs > latest)
             {

@@ -7,19 +7,24 @@ namespace Weir.Routing.Cluster.Calls;
 /// lease. So the window holds one round trip and <see cref="QueueDelay"/> of the measured bandwidth.</remarks>
 internal sealed class Uplink(TimeProvider time)
 {
-    /// <summary>Unconfirmed segments of one upload: the second keeps the link busy while a receipt returns.</summary>
+    /// <summary>The maximum number of unconfirmed segments of one upload. The second keeps the link busy while the
+    /// first one's receipt returns.</summary>
     public const int SegmentsMax = 2;
 
-    /// <summary>Also the initial window. Framing adds about 5 % to segments of 1 KiB.</summary>
+    /// <summary>The smallest send window, which is also the initial one. Its segments have 1 KiB, to which framing adds
+    /// about 5 %.</summary>
     private const int WindowBytesMin = 1024 * SegmentsMax * OfferLimits.UploadsMax;
 
-    /// <summary>Limits how far a traffic shaper's burst can mislead one measurement.</summary>
+    /// <summary>The largest factor by which one receipt can grow the window. A traffic shaper's burst could otherwise
+    /// mislead the measurement.</summary>
     private const int GrowthMax = 4;
 
-    /// <summary>About ten seconds of the link, so that the pause for the outcome wastes little of it.</summary>
+    /// <summary>The size of an offer in send windows. That is about ten seconds of upload, so the idle wait for its
+    /// outcome wastes little bandwidth.</summary>
     private const int WindowsPerOffer = 20;
 
-    /// <summary>Unanswered proposals may have this many bytes, or those of the window: about 130 small ones.</summary>
+    /// <summary>The lowest limit on the bytes of unanswered proposals, enough for about 130 small ones. The limit grows
+    /// with the send window.</summary>
     private const int ProposalBytesMin = 32 * 1024;
 
     private static readonly TimeSpan QueueDelay = TimeSpan.FromMilliseconds(500);
@@ -27,11 +32,11 @@ internal sealed class Uplink(TimeProvider time)
     private readonly Lock _gate = new();
     private long _windowBytes = WindowBytesMin;
     private long _confirmedBytes;
-    private TimeSpan _roundTrip = OfferLimits.Lease; // the shortest seen
+    private TimeSpan _roundTrip = OfferLimits.Lease; // the shortest recent delay of a receipt
     private int _uploads;
     private bool _hasReceipts = true;
 
-    /// <summary>Limits the proposals that no writer has answered yet. They are sent without demand, and those of 1,000
+    /// <summary>Limits the proposals that no writer has answered yet. Hosts send proposals unasked, and those of 1,000
     /// lanes would fill a slow link until all calls time out.</summary>
     public ByteGate Proposals { get; } = new(ProposalBytesMin, int.MaxValue);
 
@@ -77,7 +82,8 @@ internal sealed class Uplink(TimeProvider time)
         lock (_gate)
         {
             _confirmedBytes += segment.Bytes;
-            // A delay that remains at the smallest window comes from the path, not from this host's queue.
+            // Track the round trip. A long delay at the smallest window comes from the network, not from this host's
+            // queue.
             if (delay < _roundTrip || (_windowBytes == WindowBytesMin && delay > _roundTrip + QueueDelay))
                 _roundTrip = delay;
             var growth = Math.Min((_roundTrip + QueueDelay) / delay, GrowthMax);

@@ -37,24 +37,24 @@ internal sealed class HostLink(
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
-    /// <summary>How long a host waits for a link, and for the writer to confirm its goodbye. A busy writer takes
-    /// seconds, and one of release 0.2 never confirms.</summary>
+    /// <summary>How long a stopping host waits for the writer to confirm its goodbye, including reconnects. A busy
+    /// writer takes seconds, and one of release 0.2 never confirms.</summary>
     private static readonly TimeSpan ConfirmedWithin = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a notice is shown. The writer repeats it for as long as it applies.</summary>
+    /// <summary>How long a warning from the writer is shown. The writer repeats it for as long as it applies.</summary>
     private static readonly TimeSpan NoticeShownFor = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly StateNews _news = new(time);
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
-    private readonly Dictionary<string, long> _peers = new(StringComparer.Ordinal); // start time by id
+    private readonly Dictionary<string, long> _peers = new(StringComparer.Ordinal); // other hosts' start times, by id
     private readonly ChangeSignal _ended = new();
     private readonly Signal _retryNow = new();
     private Outbox? _outbox;
-    private NodeMessage? _goodbye; // replaced by the second goodbye
+    private NodeMessage? _goodbye; // the latest goodbye; ConfirmGoodbyeAsync replaces the first
     private volatile bool _isRunning;
-    private volatile bool _hasSentGoodbye; // the second one
-    private LinkMessage? _state; // the newest, whether it was reported or not
+    private volatile bool _hasSentGoodbye; // the final goodbye, with the backlog, is queued
+    private LinkMessage? _state; // this host's newest state, whether or not it was sent
     private (Fault Fault, DateTimeOffset Since)? _trouble = (LinkFaults.Unreachable.Create(), time.GetUtcNow());
     private (Refusal Notice, DateTimeOffset Since, long At)? _notice;
 
@@ -186,10 +186,10 @@ internal sealed class HostLink(
     {
         using var call = calls.Attend(address);
         var outbox = new Outbox(OutboxBytesMax);
-        // Not disposed: a lane may still cancel it.
+        // Ends this link. Not disposed, because a lane's failure may still cancel it.
         var lost = new CancellationTokenSource(OfferLimits.TurnMax, time);
         await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), lost);
-        // A lane notices a stalled writer sooner than the connection's pings do.
+        // End the link when a lane's call to this address fails: a lane notices a stalled writer sooner than pings do.
         var isEnded = false;
         void End(string failed)
         {
@@ -202,7 +202,7 @@ internal sealed class HostLink(
         var hello = CreateHello(host);
         outbox.TryPost(hello);
         lock (_gate) _outbox = outbox;
-        if (!hello.Equals(CreateHello(host))) Greet(host); // a reload came in between
+        if (!hello.Equals(CreateHello(host))) Greet(host); // a reload changed the endpoints meanwhile
         Report();
         try
         {

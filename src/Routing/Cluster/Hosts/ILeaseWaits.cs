@@ -11,8 +11,9 @@ internal interface ILeaseWaits
     /// <summary>Records a wait, unless an earlier process has recorded one for the same offer.</summary>
     /// <param name="fragment">Id of the offer's first fragment.</param>
     /// <param name="since">A timestamp of the monotonic clock. The lane has granted no lease since then.</param>
-    /// <returns>The incarnation of the writer with the last lease, or 0 if it is unknown. Also the timestamp of the
-    /// earlier process, if the same clock produced it, or else <paramref name="since"/>.</returns>
+    /// <returns>The run id of the writer with the last lease, or 0 if it is unknown, and the start of the wait. That
+    /// start is an earlier process's timestamp if the same clock produced it, or else
+    /// <paramref name="since"/>.</returns>
     (ulong Writer, long Since) GetOrAdd(LaneKey lane, long fragment, long since);
 
     /// <summary>Ends the wait. Call it before the lane grants a lease to that writer.</summary>

@@ -22,19 +22,22 @@ internal enum OfferState
     InDoubt,
 }
 
-/// <summary>The one offer that a lane has in flight, over all its attempts: its state and its lease.</summary>
+/// <summary>Tracks the state and the lease of a lane's current offer across its attempts. The lease is the time in
+/// which one writer may push the offer.</summary>
 /// <param name="fragments">Taken from the lane and not yet acknowledged.</param>
 internal sealed class LaneOffer(
     ILaneQueue lane, IReadOnlyList<Fragment> fragments, WritersRoute route, TimeProvider time)
 {
-    // Approximate sizes on the wire, with the headers of a new call.
+    // Estimated wire sizes of a proposal's fixed part, with the headers of a new call, and of each fragment in it.
     private const int ProposalHeadBytes = 200;
     private const int ProposedFragmentBytes = 50;
 
-    private long _waitsSince = time.GetTimestamp(); // no earlier process or forwarder has granted a lease since
+    // The start of the wait for an earlier lease to expire. No earlier process or forwarder has granted one after this
+    // time.
+    private long _waitsSince = time.GetTimestamp();
     private (long Fragment, ulong? LeasedTo)? _recorded; // as stored in LeaseWaits; LeasedTo is null while waiting
-    private Lease? _lease; // while a writer may push the fragments
-    private TimeSpan? _pushTimeout; // the longest that a writer has named
+    private Lease? _lease; // non-null while a writer may push the fragments
+    private TimeSpan? _pushTimeout; // the longest push timeout that a writer has reported
 
     public OfferState State { get; private set; }
 
@@ -60,7 +63,7 @@ internal sealed class LaneOffer(
             return;
         }
 
-        // The spool's mark stays where it is, because it may also cover later fragments.
+        // Do not call MoveTo: the spool's send mark must stay, because it may also cover later fragments.
         State = OfferState.InDoubt;
         if (_lease is not null) return;
         var wait = route.LeaseWaits?.GetOrAdd(lane.Key, fragments[0].Id, _waitsSince);
@@ -69,14 +72,15 @@ internal sealed class LaneOffer(
         _recorded = (fragments[0].Id, null);
     }
 
-    /// <summary>Call it before the last chunk is sent. A writer never pushes an incomplete offer.</summary>
+    /// <summary>Records that a writer may push the offer. Call it before the last chunk is sent; a writer never pushes
+    /// an incomplete offer.</summary>
     public void NoteUploaded(ulong writer)
     {
         if (State == OfferState.Unsent) MoveTo(OfferState.Uploaded);
         RenewLease(writer);
     }
 
-    /// <summary>Call it before the answer to a heartbeat is sent.</summary>
+    /// <summary>Grants or extends a writer's lease. Call it before the answer to a heartbeat is sent.</summary>
     public void RenewLease(ulong writer)
     {
         if (_recorded is var (fragment, leasedTo) && leasedTo != writer)
@@ -93,7 +97,8 @@ internal sealed class LaneOffer(
         if (!(_pushTimeout >= timeout)) _pushTimeout = timeout;
     }
 
-    /// <summary>Call it after the finished fragments were acknowledged.</summary>
+    /// <summary>Updates the state and the lease after an attempt. Call it after the finished fragments were
+    /// acknowledged.</summary>
     /// <param name="last">The writer's last message; null when the call failed.</param>
     public void EndAttempt(WriterMessage? last)
     {
@@ -109,8 +114,8 @@ internal sealed class LaneOffer(
     }
 
     /// <param name="linkBytesMax">The limit on compressed bytes; the first fragment may exceed it. An offer in doubt
-    /// ignores it, because a writer repeats a lost outcome only for a proposal with all the fragments of that
-    /// outcome.</param>
+    /// ignores the limit, because a writer can resend a lost outcome only if the same fragments are proposed
+    /// again.</param>
     public Proposal CreateProposal(LaneKey offeredAs, long linkBytesMax)
     {
         var (destination, endpoint, tenant, partition) = offeredAs;
@@ -202,7 +207,7 @@ internal sealed class LaneOffer(
         lane.NoteBegun(state == OfferState.Unsent ? fragments[0].Id - 1 : fragments[^1].Id);
     }
 
-    /// <param name="Writer">The writer's incarnation; 0 if it is unknown.</param>
+    /// <param name="Writer">The random id of the writer's current run; 0 if it is unknown.</param>
     /// <param name="AnsweredAt">When this host got the last heartbeat that it answered.</param>
     private readonly record struct Lease(ulong Writer, long AnsweredAt);
 }

@@ -39,7 +39,7 @@ internal sealed class OfferAttempt(
         try
         {
             var bytes = proposal.Fragments.Sum(one => one.Length);
-            // On a fast link a segment soon outgrows every offer, and receipts stop.
+            // Ask for receipts only if the offer is larger than one segment, which is rare on a fast link.
             _isPaced = Last.GivesReceipts && bytes > uplink.SegmentBytes;
             await (_isPaced ? SendPacedAsync(bytes) : SendSegmentAsync(bytes));
         }
@@ -54,7 +54,8 @@ internal sealed class OfferAttempt(
 
     public void Acknowledge() => forwarder.Conclude(this);
 
-    /// <summary>A failed call ends the attempt, not the lane's stream.</summary>
+    /// <summary>Runs a step unless the attempt has ended. A failed call is recorded in <see cref="Failure"/> instead of
+    /// thrown, so that the lane's stream continues.</summary>
     private async Task<IOfferAttempt> RunStepAsync(Func<Task> step)
     {
         try
@@ -78,7 +79,7 @@ internal sealed class OfferAttempt(
         {
             Last = await call.ReceiveAsync();
             forwarder.NoteMessage(Last, address);
-            // The writer is still waiting for bytes that the window expected to arrive at once.
+            // The writer still waits for an upload that was sent in one piece, so the send window is too large.
             if (Last.Waits && _next != default && !_isPaced) uplink.Reset();
             offer.NoteProgress(Last.Progress);
             if (!Last.Heartbeat) continue;
@@ -125,10 +126,11 @@ internal sealed class OfferAttempt(
             });
         }
 
-        ArrayPool<byte>.Shared.Return(buffer); // not after a failure: the send may still read it
+        ArrayPool<byte>.Shared.Return(buffer); // not in a finally: a failed send may still read the buffer
     }
 
-    /// <summary>Small fragments share a chunk, and large ones are split.</summary>
+    /// <summary>Fills a chunk with the next bytes of the offer. Small fragments share a chunk, and large ones are
+    /// split.</summary>
     private void Fill(Span<byte> chunk)
     {
         while (!chunk.IsEmpty)

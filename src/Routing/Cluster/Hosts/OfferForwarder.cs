@@ -22,7 +22,7 @@ namespace Weir.Routing.Cluster.Hosts;
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class OfferForwarder : LaneRunner
 {
-    // A handover or a restart of a writer can take this many attempts, so they are not reported as a fault.
+    // This many failed attempts in a row are not reported as a fault. A handover or a writer's restart can need them.
     private const int QuietAttempts = 4;
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromSeconds(4));
@@ -38,10 +38,10 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly LaneOffer _offer;
     private string? _owner; // the address of the writer that owns the lane
     private bool _writerKnowsSideLanes;
-    private ByteGate? _sideTurn; // held during an attempt
-    private TimeSpan _delay; // before the next attempt
-    private int _proposalBytes; // held in the uplink until the writer answers
-    private volatile bool _mayBePaused = true; // until a writer reports otherwise
+    private ByteGate? _sideTurn; // lets one side lane at a time offer to an older writer
+    private TimeSpan _delay; // the pause before the next attempt
+    private int _proposalBytes; // reserved in Uplink.Proposals until the writer answers
+    private volatile bool _mayBePaused = true; // assumed until a writer reports that the lane is not paused
     private volatile bool _isSplit; // the writer needs several requests for the current attempt
     private volatile bool _isHeld; // the writer has the offer, and can end it on request
     private CancellationToken _stop;
@@ -115,7 +115,8 @@ internal sealed class OfferForwarder : LaneRunner
         _offer.EndAttempt(attempt.Last);
     }
 
-    /// <summary>The stream starts with the lane's first fragments, and runs until the forwarder stops.</summary>
+    /// <summary>Runs the lane's stream of offers, starting with the fragments already taken, until the forwarder
+    /// stops.</summary>
     protected override async ValueTask DeliverAsync(CancellationToken cancel)
     {
         _offer.Begin(wasOffered: IsInDoubt);
@@ -152,7 +153,7 @@ internal sealed class OfferForwarder : LaneRunner
             Progress.Sending(InFlight.Count);
             await ResumedAsync(cancel);
             await AwaitSideTurnAsync(cancel);
-            // The address is chosen afterwards, so that waiting lanes avoid a writer that has failed meanwhile.
+            // Wait for room before choosing the address, to avoid a writer that fails during the wait.
             await _route.Calls.Uplink.Proposals.EnterAsync(_offer.ProposalBytes, cancel);
             _proposalBytes = _offer.ProposalBytes;
             _attempts++;
@@ -162,7 +163,8 @@ internal sealed class OfferForwarder : LaneRunner
         }
     }
 
-    /// <summary>A writer of 0.5.0 gives every lane an equal share, so it gets one side lane at a time.</summary>
+    /// <summary>Lets only one side lane at a time make an offer, until the writer shows that it supports side lanes. A
+    /// writer of 0.5.0 would give each of them a full share.</summary>
     private async ValueTask AwaitSideTurnAsync(CancellationToken cancel)
     {
         if (_lane.Key.Side == 0 || _writerKnowsSideLanes) return;
@@ -178,8 +180,9 @@ internal sealed class OfferForwarder : LaneRunner
         _sideTurn = null;
     }
 
-    /// <summary>Whether a stop should wait for the outcome of an offer that needs several requests. Only the outcome
-    /// says which were answered. A writer of 0.6.0 sends it after the last request.</summary>
+    /// <summary>Whether a stop should wait for the outcome of an offer that the writer pushes in several requests.
+    /// Without the outcome, the host would not know which requests succeeded. A writer of 0.6.0 sends it only after the
+    /// last request.</summary>
     private bool IsFinishing() =>
         _isSplit && _offer.State != OfferState.Unsent && (_isHeld || Progress.IsProgressing);
 

@@ -40,8 +40,8 @@ internal sealed class SpareWriters(
         {
             await _changed.WaitAsync(failures == 0 ? TestEvery : Retest.Delay(failures), time, cancel);
 
-            // Spread the tests, because all hosts learn of a new writer at once. The report gap grows with the number
-            // of hosts.
+            // Wait a random time, because all hosts learn of a new writer at once. ReportGapMs grows with the number of
+            // hosts, so larger fleets spread further.
             var spread = SpreadMin + TimeSpan.FromMilliseconds(_directory.ReportGapMs) * 4 * _directory.Writers.Count;
             await Task.Delay(spread * random.NextDouble(), time, cancel);
             if (_directory.Writers.Count > 1) await TestAsync(cancel);

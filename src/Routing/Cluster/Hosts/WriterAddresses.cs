@@ -10,12 +10,13 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
 {
     private const int ErrorsShownMax = 5;
 
-    // Behind a load balancer, the writers' own addresses never work, and each attempt costs a lane several seconds.
+    // How long a failed address is avoided. Behind a load balancer, the writers' own addresses may never work, and each
+    // attempt costs a lane several seconds.
     private static readonly Backoff Avoidance = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(5));
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (int Failures, long At)> _failed = new(StringComparer.Ordinal);
-    // since the last successful call
+    // The last error of each address, since the last successful call.
     private readonly SortedDictionary<string, string> _errors = new(StringComparer.Ordinal);
     private string[] _known = [];
     private string? _working;
@@ -30,7 +31,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         {
             var isKnown = _known.Contains(_working);
             _known = [.. addresses.Distinct(StringComparer.Ordinal)];
-            random.Shuffle(_known); // hosts spread over the writers
+            random.Shuffle(_known); // spreads the hosts over the writers
             foreach (var gone in _failed.Keys.Except(_known).ToList()) _failed.Remove(gone);
             foreach (var gone in _errors.Keys.Except(_known).ToList()) _errors.Remove(gone);
             if (isKnown && !_known.Contains(_working)) _working = null;
@@ -44,7 +45,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         lock (_gate)
         {
             if (preferred is not null && AvoidedFor(preferred) <= TimeSpan.Zero) return preferred;
-            // Failed addresses take turns, because any of them may be the first to recover.
+            // If no address works, try the one that failed longest ago: any of them may be the first to recover.
             return _working ?? _known.MinBy(GetFailedAt);
         }
     }
@@ -56,8 +57,8 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
             return _working is not null ? [] : [.. _known.OrderBy(address => address != _lastGood).ThenBy(GetFailedAt)];
     }
 
-    /// <summary>A handshake has succeeded. If calls still fail there, the address comes last in the next search.
-    /// </summary>
+    /// <summary>Uses an address whose probe has succeeded, unless another one already works. If calls still fail there,
+    /// it comes last in the next search.</summary>
     public void NoteReachable(string address)
     {
         lock (_gate)
@@ -83,7 +84,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     {
         lock (_gate)
         {
-            // Lanes that fail together count once.
+            // Failures while the address is already avoided do not count, so lanes that fail together count once.
             var more = AvoidedFor(address) > TimeSpan.Zero ? 0 : 1;
             _failed[address] = (_failed.GetValueOrDefault(address).Failures + more, time.GetTimestamp());
             if (_working == address) _working = null;

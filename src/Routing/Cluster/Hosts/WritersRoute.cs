@@ -18,7 +18,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string[]> _declared = []; // own endpoints, by destination
-    private readonly Dictionary<string, EndpointRoute[]> _routes = []; // computed on demand
+    private readonly Dictionary<string, EndpointRoute[]> _routes = []; // cache, by destination
     private readonly Dictionary<LaneKey, ByteGate> _sideTurns = [];
     private volatile IReadOnlyList<DirectoryEntry> _endpoints = [];
 
@@ -44,7 +44,8 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     /// <summary>Stores lease waits across restarts. If null, every start begins the wait for a lease again.</summary>
     public ILeaseWaits? LeaseWaits { get; init; }
 
-    /// <summary>The last writer that demanded an offer runs 0.6.0 or earlier, and would refuse a lookup.</summary>
+    /// <summary>Whether the last writer that demanded an offer runs 0.6.0 or earlier, and so cannot look up lines for
+    /// this host.</summary>
     public bool HasOlderWriter { get; set; }
 
     internal override string Placeholder => LaneKey.Writers;
@@ -118,7 +119,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         var endpoint = Find(lane);
         var address = Addresses.Choose(null);
         if (endpoint is null || address is null || HasOlderWriter) return null;
-        if (lines.Body.Length > OfferLimits.ChunkBytesMax) return []; // one line that fits into no message
+        if (lines.Body.Length > OfferLimits.ChunkBytesMax) return []; // too large for a message: count it as absent
 
         var lookup = new LineLookup
         {
@@ -146,7 +147,8 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         var range = lane.Destination == endpoint.Destination ? 0 : (int)Fnv1a.Add(Fnv1a.Start, lane.Destination) | 1;
         var partition = ((range << LaneKey.PartitionBits) & int.MaxValue) ^ lane.Partition;
 
-        // The low bits choose the slot, so the side lanes of a host are spread over several.
+        // The partition's low bits choose the writer slot. Mixing in the side lane's number spreads a host's side lanes
+        // over several slots.
         return new LaneKey(endpoint.Destination, endpoint.Name, lane.Tenant, partition ^ lane.Side);
     }
 

@@ -20,7 +20,7 @@ internal sealed record Absence(string Name, HostStatus Status, DateTimeOffset La
     /// <summary>Whether a report of undelivered data is partial without this node.</summary>
     public bool HidesBacklog => IsUnexpected || (Status == HostStatus.Stopped && HasUndeliveredData);
 
-    /// <summary>Whether a search of the lines since that time is partial.</summary>
+    /// <summary>Whether a search for lines since the given time is incomplete without this node.</summary>
     public bool HidesLines(DateTimeOffset since) =>
         IsUnexpected || (Status == HostStatus.Stopped && HasLines && LastSeen >= since);
 

@@ -13,7 +13,7 @@ namespace Weir.Routing.Cluster.Membership;
 /// <param name="members">From <see cref="Members.All"/>.</param>
 public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses)
 {
-    /// <summary>No cluster has more shards, so a larger count is an error of the node that reports it.</summary>
+    /// <summary>The most shards that a cluster can have. A larger count in a node's report is capped at this.</summary>
     private const int ShardsMax = 4096;
 
     private readonly Member[] _live = [.. members.Where(member => member.IsShown)];
@@ -206,7 +206,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     {
         var named = FindNaming(id);
         var pushedTo = named.Select(one => one.destination!.PushedTo).FirstOrDefault(other => other.Length > 0, id);
-        // A host's endpoints count only if it has received them from its writers, with names that begin with @.
+        // Find the nodes that define the endpoints. A host counts only if its writers sent them: such names begin with
+        // @.
         var defining = (pushedTo == id ? named : FindNaming(pushedTo)).Where(one => one.destination!.Local
             || (one.destination.Endpoints is [var first, ..]
             && (one.member.IsWriter || first is ['@', ..] and not LaneKey.Broker))).ToArray();

@@ -96,7 +96,7 @@ public sealed record LaneView(
     /// <summary>Estimated time until the spool of its node is full; null while the spool does not grow.</summary>
     public double? SpoolFullInSeconds { get; init; }
 
-    /// <summary>The services that wait in its side lanes. Null from a node of 0.5.0.</summary>
+    /// <summary>The services whose heavy streams wait in this lane's side lanes. Null from a node of 0.5.0.</summary>
     public IReadOnlyList<StormView>? Storms { get; init; }
 
     /// <summary>The service with the highest rate, if the lane is delayed and has no side lanes; otherwise
@@ -108,26 +108,28 @@ public sealed record LaneView(
 }
 
 /// <summary>The heavy streams of one service in a lane.</summary>
-/// <param name="BacklogBytes">Compressed bytes, as is the rate. The lane's own figures include both.</param>
+/// <param name="BacklogBytes">The service's backlog in compressed bytes. It is included in the lane's backlog, as its
+/// rate is in the lane's rate.</param>
 /// <param name="Selector">Matches the streams; "" if it would be too long.</param>
 public sealed record StormView(string Service, int Streams, long BacklogBytes, long BytesPerSecond, string Selector)
 {
-    /// <summary>False if an outage or a first read has caused the backlog. Null from a node of 0.6.0.</summary>
+    /// <summary>Whether the service's rate has risen. False if an outage or a first read has caused the backlog. Null
+    /// from a node of 0.6.0.</summary>
     public bool? IsRise { get; init; }
 
     /// <summary>Estimated time until all side lanes of the lane have caught up. Only the lane's largest service has an
     /// estimate.</summary>
     public long? SecondsLeft { get; init; }
 
-    /// <summary>Null after the view was read from JSON.</summary>
+    /// <summary>The storm as its node reported it. Null after the view was read from JSON.</summary>
     internal Protocol.Cluster.StormState? State { get; init; }
 
     /// <summary>Like <see cref="IsRise"/>, but estimated for older nodes. False after the view was read from
     /// JSON.</summary>
     internal bool IsStorm { get; init; }
 
-    /// <param name="isFlowing">The lane is neither paused nor failing. Nodes of 0.6.0 report every backlog in a side
-    /// lane, so only their outages can be told from a rise.</param>
+    /// <param name="isFlowing">Whether the lane is neither paused nor failing. Nodes of 0.6.0 do not report
+    /// <see cref="IsRise"/>, so their backlog counts as a storm if this is true.</param>
     internal static StormView Create(Protocol.Cluster.StormState storm, bool isFlowing) =>
         new(storm.Service, storm.Streams, storm.BacklogBytes, storm.BytesPerSecond, storm.Selector)
         {

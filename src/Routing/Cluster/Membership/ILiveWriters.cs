@@ -18,8 +18,8 @@ public interface ILiveWriters
     /// <returns>The new list.</returns>
     ValueTask<IReadOnlyList<string>> ChangedAsync(IReadOnlyList<string> known, CancellationToken cancel);
 
-    /// <summary>Checks whether a writer has parked so much data for a tenant that no more should be sent to that
-    /// shard.</summary>
+    /// <summary>Finds an endpoint for which a writer has parked so much of a tenant's data that agents should stop
+    /// sending to the shard.</summary>
     /// <returns>The endpoint that is not accepting the data; "" if there is none.</returns>
     string HeldBackBy(string destination, string tenant, int shard);
 

@@ -18,7 +18,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private IReadOnlyList<string> _former = [];
     private readonly ChangeSignal _writersChanged = new();
     private long _stateBytes;
-    private int _shardCount; // of this node
+    private int _shardCount; // the shard count that this node is configured with
     private long _deafAt; // when this node last had broker trouble; 0 for never
     private long _expiredAt = time.GetTimestamp();
 
@@ -29,7 +29,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     /// present as long as it keeps reporting.</summary>
     internal bool AreLinked { get; init; }
 
-    /// <summary>Null unless this node is a writer of a fleet without a broker.</summary>
+    /// <summary>The durable list of hosts. Null unless this node is a writer of a fleet without a broker.</summary>
     internal IHostInventory? Inventory { get; set; }
 
     public IReadOnlyList<string> Writers => Volatile.Read(ref _writers);
@@ -146,8 +146,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         {
             _known.TryGetValue(message.From, out var known);
             var run = (message.StartedAtMs, state.Sequence);
-            // Ignore older states only while the node is present: an earlier run's clock may have been ahead. For
-            // linked nodes, a writer has already filtered them out.
+            // Ignore an outdated state, but not from a departed node: its earlier run's clock may have been ahead. For
+            // linked nodes, a writer has already filtered outdated states out.
             if (known is { IsHere: true } && !AreLinked
                 && run.CompareTo((known.StartedAtMs, known.State.Sequence)) <= 0)
                 return false;
@@ -223,7 +223,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         List<KnownNode> gone = [];
         lock (_gate)
         {
-            // If this node was itself suspended or starved, it cannot tell who was silent: reports may still be queued.
+            // Skip this check if this node was itself suspended or starved: the others' reports may still be queued.
             var wasAway = time.GetElapsedTime(_expiredAt) >= MembershipLimits.GoneAfter;
             _expiredAt = time.GetTimestamp();
             if (wasAway) return MembershipLimits.PublishEvery;
@@ -235,7 +235,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
                 var isHidden = IsDeaf || Inventory?.IsUnreachable(known.LostWriter) == true;
                 if ((known.IsHere && silent >= MembershipLimits.GoneAfter) || (known.IsUnheard && !isHidden))
                 {
-                    // For shards it counts as gone at once, because another writer may be available to take them.
+                    // Mark it as gone even if its condition is unknown, so that another writer can take its shards.
                     known.IsGone = true;
                     known.IsUnheard = isHidden;
                     if (!known.IsUnheard) gone.Add(known);
@@ -344,8 +344,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         _stateBytes -= known.Bytes;
     }
 
-    /// <summary>Recounts, except for linked hosts: they change in thousands and own no shards, so <see cref="Expire"/>
-    /// counts them.</summary>
+    /// <summary>Updates the list of writers and the gauges, unless a linked host has changed. Those change in thousands
+    /// and own no shards, so they wait for <see cref="Expire"/>.</summary>
     private void RecountFor(KnownNode changed)
     {
         if (!AreLinked || changed.IsWriter || changed.Id == self.Id) Recount();

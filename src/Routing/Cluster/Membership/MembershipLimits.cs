@@ -6,8 +6,8 @@ public static class MembershipLimits
     /// <summary>A node publishes its state at least this often.</summary>
     public static readonly TimeSpan PublishEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>The publishing interval of a cluster member that knows no other node; a new node gets its state at
-    /// once. It is shorter than <see cref="GoneAfter"/>, because nodes that it cannot hear may still hear it.</summary>
+    /// <summary>How often a cluster member publishes its state while it knows no other node. It is shorter than
+    /// <see cref="GoneAfter"/>, because nodes that it cannot hear may still hear it.</summary>
     public static readonly TimeSpan PublishUnheardEvery = TimeSpan.FromSeconds(5);
 
     /// <summary>The publishing interval of a standalone node, which keeps its rates up to date.</summary>
@@ -16,7 +16,8 @@ public static class MembershipLimits
     /// <summary>The minimum time between two published states, whatever changes.</summary>
     public static readonly TimeSpan PublishGapMin = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A node that is silent for this long, one and a half intervals, is shown as late.</summary>
+    /// <summary>A node that is silent for this long, which is 1.5 times <see cref="PublishEvery"/>, is shown as
+    /// late.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>A node that is silent for this long is gone, and its shards move to other nodes.</summary>
@@ -26,7 +27,8 @@ public static class MembershipLimits
     /// returned, before their silence counts against them.</summary>
     public static readonly TimeSpan HeardAgainWithin = TimeSpan.FromSeconds(15);
 
-    /// <summary>Links that break at the same moment time out within this time of each other.</summary>
+    /// <summary>Nodes that went silent within this time count as lost together, because their links time out at
+    /// different moments.</summary>
     internal static readonly TimeSpan LostTogetherWithin = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a node that is gone is still shown.</summary>

@@ -27,7 +27,7 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
             SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite,
             AllowSynchronousContinuations = true, // the reader never blocks, so no other thread is woken
         });
-    private long _twinHeardAt; // 0: never
+    private long _twinHeardAt; // when another node with this id last reported; 0 for never
 
     public NodeSelf Self => self;
 

@@ -46,8 +46,8 @@ public sealed class NodeRequests(
 
     private long _lastId = random.NextInt64();
 
-    /// <summary>Sends this node's state ahead of its ledger. <c>weir status</c> shows both, and an older state could
-    /// lack the problem behind a loss in the ledger. Null with a broker, where each state goes to all nodes.</summary>
+    /// <summary>Used to publish this node's state before it answers a ledger request, so that <c>weir status</c> also
+    /// shows the problem behind a loss in the ledger. Null unless the node is a host or writer of a cluster.</summary>
     internal Presence? Presence { get; init; }
 
     /// <summary>Asks a node and waits for <see cref="MembershipLimits.AnswerWithin"/> at the most.</summary>

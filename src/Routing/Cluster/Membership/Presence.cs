@@ -12,13 +12,13 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
     private static readonly TimeSpan GoodbyeWithin = TimeSpan.FromSeconds(1);
 
     private readonly Signal _changed = new();
-    private readonly Lock _gate = new(); // one description at a time
-    private readonly ByteGate _turn = new(bytesMax: 0, countMax: 1); // so that no state overtakes an earlier one
+    private readonly Lock _gate = new(); // serialises the calls of describe
+    private readonly ByteGate _turn = new(bytesMax: 0, countMax: 1); // keeps the published states in order
     private readonly long _startedAt = time.GetTimestamp();
     private long _sequence;
-    private long _describedAt; // 0: never
+    private long _describedAt; // when the state was last built; 0 for never
     private volatile bool _isDraining;
-    private volatile bool _isOutdated; // something has changed since the last description
+    private volatile bool _isOutdated; // something has changed since the state was last built
 
     public bool IsDraining => _isDraining;
 
@@ -85,7 +85,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         }
     }
 
-    /// <summary>Like <see cref="Refresh"/>, but never reuses a recent description. It sends nothing.</summary>
+    /// <summary>Like <see cref="Refresh"/>, but rebuilds the state even if it is recent. It sends nothing.</summary>
     internal void RefreshNow()
     {
         lock (_gate)
@@ -101,7 +101,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         using var late = new CancellationTokenSource(GoodbyeWithin, time);
         try
         {
-            // The goodbye of a node that has never reported would be ignored.
+            // Publish a state first if there was none: other nodes ignore the goodbye of an unknown node.
             if (_describedAt == 0) await PublishAsync(late.Token);
             await link.SendAsync(null, new NodeMessage { Goodbye = new Goodbye() }, late.Token);
         }

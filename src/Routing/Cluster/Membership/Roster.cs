@@ -43,7 +43,8 @@ internal sealed class Roster
     public IEnumerable<Member> Hosts =>
         Nodes.Where(node => !node.IsWriter && node.Absence?.Status != HostStatus.Retired);
 
-    /// <summary>The rows of a table of nodes. A node stays in it for as long as the status reports it.</summary>
+    /// <summary>The nodes that <c>weir nodes</c> lists: those in <see cref="Heard"/>, and absent ones that are a
+    /// problem or are rejected.</summary>
     public IReadOnlyList<Member> Listed => field ??=
     [
         .. Heard.UnionBy(
@@ -118,7 +119,7 @@ internal sealed class Roster
             var granted = member.State.GrantedTenants;
             if (Tenants.Count > 0 && granted.Count > 0 && !granted.Any(Tenants.Contains)) continue;
 
-            // A host that may send for any tenant could be another tenant's.
+            // Hide an unrestricted host's name from a reader limited to tenants: it could be another tenant's host.
             var name = IsLimited && granted.Count == 0 && !member.IsWriter ? WithheldName : Names.Of(member.Id);
             var record = _recorded.GetValueOrDefault(member.Id);
             var absence = Explain(record ?? Describe(member, _inventory), name, _now);
@@ -170,7 +171,7 @@ internal sealed class Roster
 
     private static Absence Explain(InventoryHost node, string name, DateTimeOffset now)
     {
-        // A node of 0.7.0 does not say whether it has a store. It counts for an hour, as it did in that release.
+        // A node of 0.7.0 does not report whether it has a store. Assume one for an hour after it was last seen.
         var lastSeen = node.LastSeen ?? now;
         var hasStore = node.HasStore ?? now - lastSeen < MembershipLimits.ShownAfter;
         return new Absence(name, node.Status, lastSeen)

@@ -3,19 +3,19 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.OlderNodes;
 
-/// <summary>Interprets the health texts of components on nodes of 0.3.0 and earlier, which send no codes. The phrases
-/// here are those of the released versions, and do not follow the catalogue.</summary>
+/// <summary>Interprets the health texts of components on nodes of 0.3.0 and earlier, which send no fault codes. The
+/// phrases here match those releases, and must not change with the current fault texts.</summary>
 internal static class OlderComponents
 {
     private const string Separator = "; ";
     private const string DefaultRemedy =
         "correct its arguments, then `weir reload`; `weir nodes NODE` shows its details";
 
-    // These parts of a text are not remedies.
+    // Phrases that are removed from a health text, because they would be mistaken for its remedy.
     private static readonly string[] Reassurances =
         ["retrying", "nothing is lost", "the other collectors are running", "it is tried again", "all others run"];
 
-    // For texts without a remedy. The first match applies.
+    // Pairs of a phrase and a remedy, for health texts without a remedy. The first matching phrase applies.
     private static readonly string[][] Remedies =
     [
         ["it faulted", ComponentFaults.Crashed.Remedy],
@@ -54,7 +54,8 @@ internal static class OlderComponents
         return known with { Since = fault.Since };
     }
 
-    /// <summary>A host of 0.8.0 does not check its file at a stop, but it has reported a failed reload.</summary>
+    /// <summary>Adds the error of a failed reload to a goodbye as its start error. A host of 0.8.0 does not check its
+    /// configuration when it stops.</summary>
     /// <param name="state">The host's last report.</param>
     public static Goodbye AddStartError(Goodbye last, NodeState state)
     {
@@ -69,7 +70,7 @@ internal static class OlderComponents
         var parts = text.Split(Separator, 2);
         var remedy = parts.ElementAtOrDefault(1)
             ?? Array.Find(Remedies, one => text.Contains(one[0], StringComparison.Ordinal))?[1] ?? DefaultRemedy;
-        // A file that was removed is reported until the next scan of its folder.
+        // Only a warning: older nodes report a removed file until the next scan of its folder.
         if (parts[0].EndsWith("there is no such file", StringComparison.Ordinal)) level = FaultLevel.Warning;
         return ComponentFaults.Unclassified.Create().With("cause", parts[0]).With("remedy", remedy) with
         {

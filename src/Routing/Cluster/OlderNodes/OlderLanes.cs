@@ -37,7 +37,8 @@ internal static partial class OlderLanes
         ("the tenant id cannot be sent", EndpointFaults.InvalidTenant),
     ];
 
-    /// <summary>Whether a node's losses are only in its ledger.</summary>
+    /// <summary>Whether a node runs 0.3 or earlier, and so reports lost data only in its ledger, not in its
+    /// state.</summary>
     public static bool OmitsLosses(NodeState node) => node.Version is "" or ['0', '.', <= '3', '.', ..];
 
     /// <param name="state">Null if it is unknown.</param>

@@ -2,7 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Routing.Cluster.OlderNodes;
 
-/// <summary>Nodes of 0.7.0 and earlier send a remedy without the list of its commands.</summary>
+/// <summary>Finds the commands in a remedy's text, for nodes of 0.7.0 and earlier, which do not send them as a
+/// list.</summary>
 internal static partial class OlderRemedies
 {
     /// <returns>The commands in the remedy, except those followed by "on" and the node where they must run.</returns>

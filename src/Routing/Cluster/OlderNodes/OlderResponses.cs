@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.OlderNodes;
 
-/// <summary>Nodes of 0.8.0 and earlier send HTTP errors as text, without a fault code or a list of commands.</summary>
+/// <summary>Extracts fault kinds and commands from the HTTP error texts of nodes of 0.8.0 and earlier, which send
+/// neither.</summary>
 internal static partial class OlderResponses
 {
     /// <returns>Null unless a node without a store has rejected a push.</returns>

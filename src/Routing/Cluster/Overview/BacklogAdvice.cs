@@ -19,7 +19,7 @@ internal static class BacklogAdvice
             ? fault.With(others.Count == 1 ? "endpoint" : "endpoints", string.Join(" or ", others))
             : fault.With("can_move", others.Count > 0)
                 .With("can_retarget", !facts.HasBroker && lane.Key.Tenant.Length > 0);
-        // The tenant has probably moved there.
+        // The endpoint skips this tenant, so suggest the only other endpoint: the tenant has probably moved there.
         if (fault[LaneFaults.IsSkipped].Length > 0 && others.Count == 1) fault = fault.With("target", others[0]);
         if (parts.SelectMany(part => part.BlockedSources).Distinct().ToList() is [_, ..] sources)
         {
@@ -36,7 +36,7 @@ internal static class BacklogAdvice
         if (parts.Sum(part => part.DroppedEntries) is > 0 and var dropped)
             return fault.With("dropped", Counted.Of(dropped, [lane.Destination]));
 
-        // The forecast of the spool looks back five minutes, so it can still show a growth that has ended.
+        // Omit the full-spool forecast while a storm is catching up: it looks back five minutes, and so is outdated.
         if (lane.Storms?.Count > 0 && StormAdvice.EstimateSeconds(facts, lane.Id) is not null) return fault;
         return lane.KnownState != LaneState.Orphaned && parts.Min(part => part.SpoolFullInSeconds) is { } seconds
             ? fault.With("full_in", (long)seconds) : fault;

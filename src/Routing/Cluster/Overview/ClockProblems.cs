@@ -15,7 +15,7 @@ internal sealed class ClockProblems : IProblemKind
     {
         var different = FindDifferent(facts).ToList();
         var named = different.Select(problem => problem.Node).ToHashSet(StringComparer.Ordinal);
-        // A host's writer reports the same difference to the host, even if it is the writer's clock that is wrong.
+        // Avoid duplicates: a writer also warns a host of a clock difference, even if the writer's own clock is wrong.
         var isWriterWrong = facts.Members.Any(member => member.IsWriter && named.Contains(facts.Names.Of(member.Id)));
         return facts.Faults.Where(one => one.IsOfClock)
             .Where(one => one.Component == "clock" || !(isWriterWrong || named.Contains(facts.Names.Of(one.Node))))

@@ -41,7 +41,7 @@ public sealed record ClusterOverview(
         new ClockProblems(), new LookupProblems(), new DeadLetterProblems(), new WatcherProblems(),
     ];
 
-    // Notes that cast doubt on lines which count as delivered.
+    // The codes of the notes which say that lines counted as delivered may not be stored.
     private static readonly string?[] DoubtCodes =
     [
         LossFaults.Unverified.Code, LossFaults.TracesUnverified.Code, LossFaults.NotFound.Code,
@@ -92,8 +92,8 @@ public sealed record ClusterOverview(
             [.. Joined(all).Take(ProblemsMax).Select(problem => RemedyCommands.Complete(problem, name))];
     }
 
-    /// <summary>Counts the lines in the backlog, or returns null if the ledger disagrees with the bytes, which were
-    /// counted a few seconds apart.</summary>
+    /// <summary>Counts the lines in the backlog. Returns null if the backlog has bytes but the ledger shows no lines,
+    /// because the two are read a few seconds apart.</summary>
     private static long? CountWaiting(RecentLines? lines, long bytes) =>
         bytes == 0 ? 0 : lines?.Sources.Sum(one => one.Waiting.Lines) is { } count and > 0 ? count : null;
 

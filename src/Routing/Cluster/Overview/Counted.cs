@@ -15,7 +15,7 @@ internal static class Counted
 
     public static string One(IEnumerable<string?> components) => AreLines(components) ? "line" : "entry";
 
-    // Contains, because the ids inside a custom component are prefixed with that component's id.
+    // Match anywhere in the id, because the ids inside a custom component are prefixed with that component's id.
     private static bool AreLines(IEnumerable<string?> components) => !components.Any(id =>
         id is not null && Others.Any(other => id.Contains(other, StringComparison.Ordinal)));
 }

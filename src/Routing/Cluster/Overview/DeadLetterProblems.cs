@@ -12,7 +12,7 @@ internal sealed class DeadLetterProblems : IProblemKind
     {
         // Current rejections are reported as the lane's problem.
         if (facts.DeadLetters is not { Kept: > 0 and var kept, RefusedLately: 0 }) yield break;
-        // The letters can be of any destination, and only those of loki.write need a setting before a resend.
+        // Check for a Loki destination: only dead letters of loki.write need a setting changed before a resend.
         var hasLines = facts.Destinations.Any(destination => FragmentKinds.Of(destination.Id) == FragmentKind.LokiPush);
         var writers = facts.Shown.Where(member => member.IsWriter).ToList();
         var fault = RejectionFaults.DeadLetters.Create().With("count", kept).With("has_lines", hasLines)

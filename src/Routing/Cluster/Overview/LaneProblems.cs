@@ -15,8 +15,8 @@ internal sealed class LaneProblems : IProblemKind
     /// labels, such as the level.</summary>
     private const int HostBudgetMin = 10;
 
-    /// <summary>Retrying becomes an error when the lag reaches this age. Every restart of an endpoint causes a shorter
-    /// failure.</summary>
+    /// <summary>A retrying lane becomes an error when its lag reaches this age. Shorter failures are normal when an
+    /// endpoint restarts.</summary>
     private static readonly TimeSpan RetriesMax = TimeSpan.FromMinutes(1);
 
     public IEnumerable<Problem> Find(ClusterFacts facts) =>
@@ -44,7 +44,7 @@ internal sealed class LaneProblems : IProblemKind
 
     private static bool IsTroubled(ClusterFacts facts, LaneView lane)
     {
-        // reported for the broker
+        // A broker outage is reported as its own problem, not for each lane.
         if (lane.Endpoint == LaneKey.Broker && facts.HasBrokerTrouble(lane.Node)) return false;
         return lane.RefusedLately > 0 || IsLate(lane);
     }
@@ -64,7 +64,8 @@ internal sealed class LaneProblems : IProblemKind
     private static bool IsFarBehind(LaneView lane) =>
         lane is { Trend: LagTrend.Behind, IsPaused: false } && lane.LagSeconds >= LagTracker.LagMax.TotalSeconds;
 
-    /// <summary>A single failure while a lane catches up is no outage, however old its data is.</summary>
+    /// <summary>Whether a lane's lag is high enough for its retries to be an error. A lane that is catching up does not
+    /// count, however old its data is.</summary>
     private static bool IsStuck(LaneView lane) =>
         lane.Trend is not (LagTrend.CatchingUp or LagTrend.Recovering) && lane.LagSeconds >= RetriesMax.TotalSeconds;
 
@@ -80,7 +81,7 @@ internal sealed class LaneProblems : IProblemKind
         fault = fault.FitTo(lane.Destination, facts.HasPromtailClient(lane));
         if (fault.Kind == RejectionFaults.StreamLimit) fault = AddGuardFacts(fault, facts, lane, hasWriters);
         fault = BacklogAdvice.AddFacts(fault.With("has_tenant", lane.Tenant.Length > 0), facts, lane, parts);
-        // The remedy must not refer the operator to a writer if this answer already includes the writers.
+        // Drop the advice to ask a writer for details if this status already includes the writers.
         if (LaneErrors.IsWithheld(fault) && facts.Shown.Any(member => member.IsWriter))
             fault = fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.Withheld)] };
         var problem = Problem.Create(
@@ -97,19 +98,19 @@ internal sealed class LaneProblems : IProblemKind
         };
     }
 
-    /// <summary>Adds the facts for suggesting the cardinality guard. It runs where lines are collected, and changes
-    /// only certain dead letters in that node's spool.</summary>
+    /// <summary>Adds the facts that the remedy needs to suggest <c>cardinality_guard</c>, such as whether it must be
+    /// configured on other nodes, and the budget per host.</summary>
     private static Fault AddGuardFacts(Fault fault, ClusterFacts facts, LaneView lane, bool hasWriters) => fault
         .With("has_writers", hasWriters || facts.HasBroker).With("needs_alloy", facts.RunsPromtailFile(lane.Node))
         .With("keeps_labels", facts.HasBroker).WithPositive("budget", ShareBudget(facts, lane));
 
-    /// <summary>Loki counts the streams of all hosts together, so they have to share the guard's default budget.
-    /// </summary>
+    /// <summary>Divides the cardinality guard's default budget among the hosts, because Loki counts their streams
+    /// together.</summary>
     /// <returns>0 unless several hosts send for the lane's tenant.</returns>
     private static int ShareBudget(ClusterFacts facts, LaneView lane)
     {
         var writers = facts.Shown.Where(member => member.IsWriter).Select(member => member.Id);
-        // With RabbitMQ, the lanes of the agents lead to the broker.
+        // Match by tenant too: with RabbitMQ, the agents' lanes lead to the broker, and so have other ids.
         var hosts = facts.Lanes
             .Where(other => other.Id == lane.Id
                 || (other.Destination == lane.Destination && other.Key.Tenant == lane.Key.Tenant))

@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Nodes that went silent without a goodbye, other than the hosts of <see cref="HostProblems"/>.
-/// </summary>
+/// <summary>Finds nodes that went silent without a goodbye, except those that <see cref="HostProblems"/>
+/// reports.</summary>
 internal sealed class NodeProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Members

@@ -44,7 +44,7 @@ public sealed record Problem(
     /// <summary>The number of further nodes that have the same problem.</summary>
     public int MoreNodes { get; init; }
 
-    /// <summary>Null after the problem was read from JSON.</summary>
+    /// <summary>The fault from which the problem was created. Null after the problem was read from JSON.</summary>
     internal Fault? Fault { get; init; }
 
     /// <summary>A sentence on the effect on the data, for readers who do not see the rest of the status; "" if the

@@ -5,8 +5,8 @@ namespace Weir.Routing.Cluster.Overview;
 
 /// <summary>The traffic of one signal in the whole cluster.</summary>
 /// <param name="Signal"><c>lines</c>, <c>samples</c> or <c>spans</c>.</param>
-/// <param name="Read">Per second.</param>
-/// <param name="Delivered">Per second.</param>
+/// <param name="Read">Items read per second.</param>
+/// <param name="Delivered">Items delivered per second.</param>
 /// <param name="Waiting">The backlog; null if it is unknown.</param>
 public sealed record SignalTraffic(string Signal, double Read, double Delivered, long? Waiting)
 {

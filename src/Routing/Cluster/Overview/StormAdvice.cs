@@ -7,10 +7,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Names the largest service in the problem of a lane, and other storms in notes.</summary>
+/// <summary>Reports log storms: adds the largest service to a lane's problem, and creates notes for the other
+/// storms.</summary>
 internal static class StormAdvice
 {
-    // `weir patterns` covers one hour by default.
+    // Above this lag, suggested commands get --since, because `weir patterns` covers only one hour by default.
     private const int RecentSeconds = 1800;
 
     /// <returns>A note for each storm that no problem names, largest first.</returns>
@@ -45,8 +46,8 @@ internal static class StormAdvice
         return problem with { Cause = $"{problem.Cause}; {fault.Cause}", NamesStorm = true };
     }
 
-    /// <returns>The seconds until the last node has caught up on the lane; null unless all nodes are catching
-    /// up.</returns>
+    /// <returns>The longest catch-up estimate among the nodes whose lane has side lanes. Null if there is no such node,
+    /// or one of them is paused or has no estimate.</returns>
     public static long? EstimateSeconds(ClusterFacts facts, string laneId)
     {
         var estimates = facts.Lanes.Where(lane => lane.Id == laneId && lane.Storms?.Count > 0)
@@ -54,7 +55,8 @@ internal static class StormAdvice
         return estimates.Contains(null) ? null : estimates.Max();
     }
 
-    /// <summary>A fault with only the facts of its cause.</summary>
+    /// <summary>Creates the fault of a storm without the facts for its remedy, such as the suggested
+    /// commands.</summary>
     public static Fault Describe(LaneView lane, StormView storm, NodeNames names) =>
         LaneFaults.Storm.Create(lane.Id).With("service", storm.Service).With("node", names.Of(lane.Node))
             .With("bytes", storm.BacklogBytes).With("streams", storm.Streams)
@@ -67,7 +69,7 @@ internal static class StormAdvice
         var fault = Describe(lane, storm with { SecondsLeft = secondsLeft }, facts.Names)
             .With(Fault.Promtail, isPromtail);
 
-        // Selectors may be longer than other facts, and must not be cut.
+        // Add these facts directly, because Fault.With would truncate a long selector.
         List<Fact> commands = [];
         if (IsPrintable(storm.Selector) && IsPrintable(node))
         {

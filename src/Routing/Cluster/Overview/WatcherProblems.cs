@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Kubernetes clusters whose watcher is gone, and has no successor.</summary>
+/// <summary>Finds Kubernetes clusters whose workloads no node watches any more.</summary>
 internal sealed class WatcherProblems : IProblemKind
 {
     private static readonly TimeSpan ShownAfterDeath = TimeSpan.FromMinutes(1);
@@ -13,8 +13,8 @@ internal sealed class WatcherProblems : IProblemKind
     /// minutes.</summary>
     private static readonly TimeSpan SentAfter = TimeSpan.FromMinutes(10);
 
-    /// <summary>After a goodbye the problem appears later and expires, because the cause can be a drain or a deliberate
-    /// removal.</summary>
+    /// <summary>After a watcher's clean stop, the problem appears later and expires after a day, because the cause can
+    /// be a drain or a deliberate removal.</summary>
     private static readonly TimeSpan ShownAfterGoodbye = TimeSpan.FromMinutes(15), GoodbyeLife = TimeSpan.FromDays(1);
 
     public static bool IsExpected(LostWatcher watcher, DateTimeOffset now) =>

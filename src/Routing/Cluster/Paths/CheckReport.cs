@@ -43,7 +43,7 @@ internal sealed record PathView(PathKind Kind, string Target, string Address, Pa
 /// <summary>A node with the results of its tests.</summary>
 internal sealed record CheckedNode(string Id, string Name)
 {
-    /// <summary>Null for a host.</summary>
+    /// <summary>The writer's record; null if the node is a host.</summary>
     public KnownWriter? Writer { get; init; }
 
     /// <summary>Whether the node is connected, so that it can be asked.</summary>

@@ -13,12 +13,12 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
 {
     private const int TestsAtOnce = 32;
 
-    /// <summary>Keeps the report below the size limit of a message.</summary>
+    /// <summary>The maximum number of paths to test. It keeps the report below the size limit of a message.</summary>
     private const int TestsMax = 10_000;
 
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(35);
 
-    // Tenants, by PathResult.Endpoint.
+    // The tenants with a lane, with a configured entry and with a backlog, each by PathResult.Endpoint.
     private readonly ILookup<string, string> _seen = Index(states.SelectMany(state => state.Lanes));
     private readonly ILookup<string, string> _configured = Index(states.SelectMany(state => state.ConfiguredLanes));
     private readonly ILookup<string, string> _waiting = Index(
@@ -37,14 +37,14 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
             test.Path.MergeFrom(await TestAsync(test.Endpoint, test.Path, stop));
         });
 
-        // A lane outlives its last line, and its tenant may have been closed at the endpoint since.
+        // A denied tenant that is idle counts as unused if the endpoint works for others: it may have been closed.
         var paths = tests.ConvertAll(test => test.Path);
         var working = paths.Where(path => path.State == PathState.Working).Select(path => path.Endpoint).ToHashSet();
         foreach (var test in tests.Where(test => test.IsIdle && test.Path.IsDenied))
             if (working.Contains(test.Path.Endpoint)) test.Path.State = PathState.Unused;
 
         EndpointTest.MarkUnusedSignals(paths, _waiting.Contains);
-        return [.. paths.Take(TestsMax + 1)]; // one untested path represents the rest
+        return [.. paths.Take(TestsMax + 1)]; // one untested path shows that the limit was reached
     }
 
     private static ILookup<string, string> Index(IEnumerable<Protocol.Cluster.LaneState> lanes) => lanes.ToLookup(

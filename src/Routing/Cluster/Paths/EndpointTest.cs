@@ -8,7 +8,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Paths;
 
-/// <summary>Tests the path from this writer to an endpoint with two pushes that store nothing. An empty one judges the
+/// <summary>Tests the path from this writer to an endpoint with two pushes that store nothing. An empty one tests the
 /// address and the credentials, and a padded one shows that full-size packets get through.</summary>
 internal static class EndpointTest
 {
@@ -62,7 +62,7 @@ internal static class EndpointTest
         var record = writer.GetPath(endpoint);
         if (result.State != PathState.Working || !record.IsTimingOut(tenant)) return result;
 
-        // The path may have been fixed while the lanes were backing off.
+        // Retry the real pushes now: the path may have been fixed while the lanes were backing off.
         record.Wake(tenant);
         await Task.Delay(Within, writer.Time, cancel);
         if (!record.IsTimingOut(tenant)) return result;
@@ -87,8 +87,8 @@ internal static class EndpointTest
         };
     }
 
-    /// <summary>An OTLP exporter has a path for each signal, but Loki serves only logs and Tempo only traces. A 404
-    /// for all signals, or for one in use, remains a failure.</summary>
+    /// <summary>Marks the OTLP signals that get a 404 as unused, because Loki serves only logs and Tempo only traces. A
+    /// 404 for all signals, or for one in use, remains a failure.</summary>
     /// <param name="isUsed">Returns whether a <see cref="PathResult.Endpoint"/> is in use.</param>
     public static void MarkUnusedSignals(IEnumerable<PathResult> paths, Func<string, bool> isUsed)
     {
@@ -103,7 +103,8 @@ internal static class EndpointTest
         }
     }
 
-    /// <summary>Treats the success of the empty push as a lane would treat that of a real one.</summary>
+    /// <summary>Checks that the empty push's success came from a real receiver and not from another site at that URL,
+    /// by the same rules as a lane.</summary>
     private static async Task<PathResult> TestReceiverAsync(
         EndpointSettings endpoint, string tenant, SuccessShape shape, CancellationToken late)
     {

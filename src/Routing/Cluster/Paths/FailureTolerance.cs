@@ -8,9 +8,9 @@ internal sealed class FailureTolerance
 {
     private readonly List<CheckedNode> _nodes;
     private readonly List<CheckedNode> _hosts;
-    private readonly List<CheckedNode> _writers; // those that are running, or may be
-    private readonly ILookup<string, string> _writersAt; // ids, by address
-    private readonly ILookup<string, string> _deliverers; // ids, by endpoint and tenant
+    private readonly List<CheckedNode> _writers; // the writers that are or may be running
+    private readonly ILookup<string, string> _writersAt; // writer ids, by the address that reached them
+    private readonly ILookup<string, string> _deliverers; // ids of writers that can deliver, by lane
 
     public FailureTolerance(List<CheckedNode> nodes)
     {
@@ -23,7 +23,7 @@ internal sealed class FailureTolerance
         _writers = nodes.FindAll(node => node.Writer is not null && MayBeRunning(node));
         var delivered = _writers.SelectMany(node => ListWorking(node, PathKind.Endpoint)).Select(NameLane).ToHashSet();
 
-        // A writer cannot tell by itself that a lane is unused: another one may deliver it.
+        // A path marked as unused is really failing if another writer can deliver on it.
         foreach (var path in _writers.SelectMany(writer => List(writer, PathKind.Endpoint)))
             if (path.State == PathState.Unused && delivered.Contains(NameLane(path))) path.State = PathState.Failing;
         _deliverers = (from writer in _writers
@@ -73,7 +73,8 @@ internal sealed class FailureTolerance
     private static string NameAll(IEnumerable<CheckedNode> nodes) =>
         PathGroups.Abbreviate([.. nodes.Select(node => node.Name)]);
 
-    /// <summary>A writer that nobody reaches is down, unless it could be serving hosts beyond a partition.</summary>
+    /// <summary>Whether a writer is reachable from some node, or could be serving hosts beyond a network
+    /// partition.</summary>
     private bool MayBeRunning(CheckedNode writer) => writer.IsLinked || _writersAt.Any(ids => ids.Contains(writer.Id))
         || (writer.Writer!.IsExpected && _hosts.Exists(host => !host.IsLinked));
 
@@ -90,7 +91,7 @@ internal sealed class FailureTolerance
     private IEnumerable<CheckedNode> ListDependents(CheckedNode lost) =>
         _hosts.Where(host => host.Paths is not null && !ReachesOther(host, lost));
 
-    /// <returns>Null if nothing is known to stop.</returns>
+    /// <returns>A description of the delivery that the loss of this writer would stop; null if none is known.</returns>
     private string? FindStop(CheckedNode lost)
     {
         var survivors = _writers.FindAll(writer => writer.Id != lost.Id);
@@ -113,7 +114,8 @@ internal sealed class FailureTolerance
             + string.Join(" or ", blocked);
     }
 
-    /// <summary>Any survivor can become the owner of a lane, so each has to deliver or to reroute.</summary>
+    /// <summary>Finds an endpoint whose delivery would stop. Any surviving writer can become a lane's owner, so each
+    /// must be able to deliver or to reroute.</summary>
     private string? FindEndpointStop(CheckedNode lost, List<CheckedNode> survivors)
     {
         foreach (var writer in survivors)

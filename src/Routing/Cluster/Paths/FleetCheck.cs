@@ -15,8 +15,8 @@ internal sealed class FleetCheck(
     /// <summary>Limits the check to 150 hosts per second. Each host costs every writer a TLS handshake.</summary>
     private const int NodesPerTick = 15;
 
-    /// <summary>Without this limit, handshakes pile up at a slower proxy or writer until working paths time out.
-    /// </summary>
+    /// <summary>The maximum number of nodes tested at once. Without it, handshakes pile up at a slow proxy or writer
+    /// until working paths time out.</summary>
     private const int NodesAtOnceMax = 150;
 
     private const int HostPathsMax = 128;
@@ -77,7 +77,7 @@ internal sealed class FleetCheck(
         var check = (ulong)random.NextInt64();
         lock (_gate) _report = _report with { Nodes = nodes.Count };
 
-        // Behind NAT, a writer may be unable to reach its own address.
+        // Test whether this writer can pace the check by probing itself. Behind NAT, it may not reach its own address.
         var own = nodes.Count > NodesPerTick ? await ProbeSelfAsync(cancel) : null;
         List<Task<CheckedNode>> tests = [];
         foreach (var chunk in nodes.Chunk(NodesPerTick))

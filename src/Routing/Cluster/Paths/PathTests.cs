@@ -9,7 +9,8 @@ namespace Weir.Routing.Cluster.Paths;
 internal sealed class PathTests(
     Func<CancellationToken, Task<List<PathResult>>> test, TimeProvider time, CancellationToken stop) : INodeService
 {
-    /// <summary>Several writers can run a check at the same time.</summary>
+    /// <summary>The number of checks whose results are kept, because several writers can run a check at the same
+    /// time.</summary>
     private const int ChecksMax = 8;
 
     private static readonly TimeSpan GapMin = TimeSpan.FromSeconds(2);

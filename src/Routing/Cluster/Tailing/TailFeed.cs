@@ -38,7 +38,8 @@ public sealed class TailFeed(ulong id, string query, int linesPerSecond)
     {
         if (Tenants is { } tenants && !lines.IsLimitedToTenants)
         {
-            // From an older node. Its count of lost lines would reveal that the filter matches other tenants.
+            // An older node does not filter by tenant, so do it here. Drop its count of lost lines, which would reveal
+            // matches in other tenants.
             lines = new TailLines
             {
                 Refused = lines.Refused, Lines = { lines.Lines.Where(line => tenants.Contains(line.Tenant)) },

@@ -62,7 +62,7 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
         finally
         {
             ended.Cancel();
-            // SuppressThrowing alone would leave the caller's scheduling context.
+            // Stay on the caller's scheduler, which SuppressThrowing alone would not do.
             await renewing.ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             _open.TryRemove(feed.Id, out _);

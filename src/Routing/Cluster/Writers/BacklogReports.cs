@@ -12,13 +12,14 @@ internal static class BacklogReports
 {
     public static readonly TimeSpan StoreEvery = TimeSpan.FromSeconds(15);
 
-    /// <summary>Younger data counts as in transit, not as overdue. A healthy fleet always has some.</summary>
+    /// <summary>Backlog younger than this counts as in transit, not as overdue. A healthy fleet always has
+    /// some.</summary>
     private const int TransitMsMax = 30_000;
 
     private const int KeepingUpMsMax = 5000;
 
-    /// <summary>The minimum relative change that is stored. In an outage, every report of every host has a new
-    /// size.</summary>
+    /// <summary>The smallest relative change of a backlog that is stored. Otherwise an outage would store every report
+    /// of every host.</summary>
     private const double ChangeMin = 0.1;
 
     /// <returns>The whole backlog if some of it is overdue; otherwise 0.</returns>
@@ -51,7 +52,7 @@ internal static class BacklogReports
         {
             BacklogBytes = backlog, Remainder = remainder, LastSeenMs = host.LastSeen.ToUnixTimeMilliseconds(),
         };
-        // One millisecond later, so that it loses against a goodbye that another writer has recorded meanwhile.
+        // Date the update only 1 ms after the stored record, so that a goodbye recorded by another writer wins.
         return new ClusterDecision { AtMs = stored.AtMs + 1, Enrolled = record };
     }
 

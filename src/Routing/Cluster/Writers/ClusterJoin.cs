@@ -62,10 +62,10 @@ internal sealed class ClusterJoin
 
     private TimeSpan _enteredAt;
     private Introduction? _target; // a member of the cluster that this actor system has asked to join
-    private List<string> _seeds = []; // all seeds that it has tried
+    private List<string> _seeds = []; // all seed addresses that this actor system has tried
     private int _timeouts; // consecutive join timeouts
     private string[] _members = [];
-    private int _waits; // since the state or the members changed
+    private int _waits; // pauses since the state or the members last changed
 
     public JoinState State { get; private set; }
 
@@ -130,12 +130,13 @@ internal sealed class ClusterJoin
         var heir = ClusterChoice.FindBest(others.Where(other => ClusterChoice.Overlap(other, _target)));
         if (heir is null)
         {
-            // Silence alone is no reason to give up a cluster: its actor ports may still work.
+            // Restart only if an answer shows that the target cluster is gone. If it is silent, Akka may still reach
+            // it.
             var isObsolete = others.Exists(other => ClusterChoice.IsMember(other) || other.Id == _target.Id);
             return isObsolete ? new JoinStep.Restart(RestartReason.OtherCluster) : Pause(OutsidePause);
         }
 
-        // Members that were silent or had yet to join may be the only ones with an open port.
+        // Join again if there are new seeds: they may be the only members with an open actor port.
         var seeds = ListSeeds(facts.Self, heir, others);
         if (seeds.TrueForAll(_seeds.Contains)) return Pause(OutsidePause);
         _seeds = [.. _seeds.Union(seeds)];

@@ -16,7 +16,7 @@ internal sealed class ClusterWatchers
 
     private readonly Decisions _decisions;
 
-    /// <summary>Ids of the hosts whose record has a watch.</summary>
+    /// <summary>Ids of the hosts whose record lists a watched Kubernetes cluster.</summary>
     private readonly ConcurrentDictionary<string, bool> _hosts = new(StringComparer.Ordinal);
 
     public ClusterWatchers(Decisions decisions)
@@ -38,7 +38,7 @@ internal sealed class ClusterWatchers
             .Where(record => record.Enrolled?.Watch is not null),
     ];
 
-    /// <returns>The watch for the host's record; null if it has none.</returns>
+    /// <returns>The Kubernetes clusters to store in the host's record; null if it watches none.</returns>
     public static ClusterWatch? Update(ClusterWatch? before, Member host)
     {
         var report = ReadReport(host);
@@ -46,7 +46,7 @@ internal sealed class ClusterWatchers
             .Select(cluster => cluster.Id).Take(ClustersMax).ToList();
         // A host that runs with another configuration has given the cluster up on purpose.
         if (host.IsLive && report.Services is not null && report.Clusters.Count == 0) return null;
-        // A watcher has no id until it has reached its API server.
+        // Keep the former cluster ids: a watcher reports none until it has reached its API server.
         if (ids.Count == 0) ids.AddRange(before?.Clusters ?? []);
         if (ids.Count == 0) return null;
         var isLost = !host.IsLive && host.Condition != MemberCondition.Left;
@@ -56,8 +56,8 @@ internal sealed class ClusterWatchers
 
     public bool Contains(string host) => _hosts.ContainsKey(host);
 
-    /// <summary>Records the watches of the running hosts, which may die together with their writers, and ends those
-    /// that have a successor. The caller has the lock of the inventory.</summary>
+    /// <summary>Records which clusters the running hosts watch, and clears that for departed hosts that have a
+    /// successor. The caller must hold the inventory's lock.</summary>
     public void Record(List<Member> running)
     {
         foreach (var host in running)
@@ -104,13 +104,14 @@ internal sealed class ClusterWatchers
             .Select(node => (node.State.Name, Watch: Update(null, node)));
         var watched = later.Concat(current)
             .SelectMany(other => other.Watch?.Clusters ?? [], (other, id) => (other.Name, Id: id)).ToList();
-        // The id is empty if the watcher may not read it, and an upgrade of the chart can change that permission.
+        // If a cluster id is empty, match by host name. A watcher may lack the permission to read the id, and an
+        // upgrade of the chart can change that.
         return former.Watch.Clusters.All(id => watched.Exists(other =>
             other.Id == id || (other.Name == former.Name && (id.Length == 0 || other.Id.Length == 0))));
     }
 
-    /// <summary>Replaces the watch in a host's record. The change is dated one millisecond later, so that it loses
-    /// against anything that another writer has recorded meanwhile.</summary>
+    /// <summary>Replaces the watched clusters in a host's record. The change is dated only 1 ms after the stored
+    /// record, so that any change by another writer wins.</summary>
     private void Replace(ClusterDecision stored, ClusterWatch? watch)
     {
         if (Equals(watch, stored.Enrolled.Watch)) return;

@@ -52,7 +52,8 @@ internal sealed class CopyWatch(TimeProvider time)
         return self;
     }
 
-    /// <summary>Tells a copy at once, because an operator who gets an alert may stop this writer right away.</summary>
+    /// <summary>Sends the changed alerts to a copy of this writer at once, because an operator who gets an alert may
+    /// stop this writer right away.</summary>
     public void NoteAlertsChanged()
     {
         if (Fault is not null) _met.Set();

@@ -16,7 +16,7 @@ internal sealed class Decisions(TimeProvider time)
     /// <summary>The number of rollouts that are kept. A new rollout replaces the records of the oldest.</summary>
     public const int RolloutsMax = 50;
 
-    /// <summary>A writer accepts calls of up to 128 KiB.</summary>
+    /// <summary>The maximum size of the decisions in one message. A writer accepts messages of up to 128 KiB.</summary>
     private const int PageBytesMax = 96 << 10;
 
     private readonly Lock _gate = new();

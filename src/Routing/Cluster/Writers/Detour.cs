@@ -20,7 +20,8 @@ internal sealed record EndpointPath(string Destination, string Endpoint, string 
 /// <seealso href="docs/high-availability.md"/>
 internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peers)
 {
-    /// <summary>How long the tests must pass before lanes return. It doubles with each relapse.</summary>
+    /// <summary>How long this writer's endpoint tests must pass before rerouted lanes return to it. It doubles each
+    /// time that they are rerouted again.</summary>
     private static readonly Backoff Probation = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(32));
 
     private static readonly TimeSpan RelapseWithin = TimeSpan.FromHours(1);
@@ -70,7 +71,7 @@ internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peer
         {
             _passesSince = _time.GetTimestamp();
 
-            // The backoff of the stalled pushes may have grown to minutes.
+            // Retry the stalled pushes now, because their backoff may have grown to minutes.
             intake.Context.Pauses.Retry(LanePauses.IdOf(path.Destination, endpoint.Name, path.Tenant));
         }
 
@@ -117,7 +118,7 @@ internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peer
     private async Task<string?> FindWorkingPeerAsync(CancellationToken cancel)
     {
         string[] addresses = [.. peers.Addresses];
-        intake.Context.Random.Shuffle(addresses); // tenants spread over the other writers
+        intake.Context.Random.Shuffle(addresses); // spreads the tenants over the other writers
         var answers = Array.ConvertAll(addresses, address => AskAsync(address, TimeSpan.Zero, cancel));
         for (var i = 0; i < answers.Length; i++)
         {

@@ -8,7 +8,8 @@ namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>Watches the endpoints and tenants for which this writer makes no progress, and serves those that other
 /// writers have rerouted here. It does nothing while offers finish. Thread-safe.</summary>
-/// <remarks>A detour only changes where offers are sent. Leases keep that safe.</remarks>
+/// <remarks>A detour only changes where offers are sent. The hosts' leases still keep two writers from pushing the same
+/// offer.</remarks>
 internal sealed class Detours(Intake intake)
 {
     private const int ReviewsPerTick = 50;
@@ -17,7 +18,8 @@ internal sealed class Detours(Intake intake)
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ReviewEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>A stall ends when no host has waited for this long.</summary>
+    /// <summary>An endpoint and tenant no longer count as stalled when no host has waited for them for this
+    /// long.</summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan ServeMin = TimeSpan.FromMinutes(1);
@@ -27,9 +29,10 @@ internal sealed class Detours(Intake intake)
     private readonly TimeProvider _time = intake.Context.Time;
     private readonly Signal _added = new();
     private readonly Dictionary<EndpointPath, Watch> _watched = [];
-    private readonly Dictionary<EndpointPath, Dictionary<string, Deadline>> _served = []; // by the writer that asked
+    // Until when this writer serves a path for others, by the id of the writer that asked.
+    private readonly Dictionary<EndpointPath, Dictionary<string, Deadline>> _served = [];
 
-    /// <summary>Null unless lanes are rerouted.</summary>
+    /// <summary>The fault that reports rerouted lanes; null if there are none.</summary>
     public Fault? Fault
     {
         get
@@ -63,7 +66,8 @@ internal sealed class Detours(Intake intake)
     {
         if (message.Waits || message.Heartbeat)
         {
-            // A push that has not timed out yet has no trouble. Pauses, limits and rejections do not count as stalls.
+            // A stall is a wait without a known cause, or with one that another writer might avoid. Pauses, limits and
+            // rejections do not count.
             var trouble = slot.Trouble;
             if (trouble is null || EndpointTest.IsReroutable(trouble.Fault?.Kind)) NoteWaiting(slot.Key);
             else EndStall(slot.Key);
@@ -185,7 +189,7 @@ internal sealed class Detours(Intake intake)
 
         public long? ReviewedAt { get; set; }
 
-        /// <summary>Null before the first review.</summary>
+        /// <summary>The rerouting state of this path; null before its first review.</summary>
         public Detour? Detour { get; set; }
 
         public Task Review { get; set; } = Task.CompletedTask;

@@ -12,7 +12,8 @@ namespace Weir.Routing.Cluster.Writers;
 /// <param name="hide">Returns the opaque name of an endpoint, from its destination and its real name.</param>
 internal sealed class Directories(Intake intake, KnownWriters known, Func<string, string, string> hide)
 {
-    // A tenants_file in a Kubernetes Secret takes this long to reach all pods.
+    // How long writers may differ in tenants or limits before that is reported. A tenants_file in a Kubernetes Secret
+    // takes this long to reach all pods.
     private static readonly TimeSpan PolicyGrace = TimeSpan.FromMinutes(2);
 
     private readonly Lock _gate = new();
@@ -21,7 +22,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     private string[] _writers = [];
     private string[] _formerWriters = [];
     private (Fault Fault, TimeSpan Grace)? _disagreement;
-    private int _refreshes; // requested since the running one began
+    private int _refreshes; // calls of Refresh that are running or pending
 
     /// <summary>Raised outside the lock when the directory has changed.</summary>
     public event Action? Changed;
@@ -112,8 +113,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
 
     private string Hide(KnownEndpoint endpoint) => hide(endpoint.Destination, endpoint.Name);
 
-    /// <summary>Updates the directory. Its own decisions call it reentrantly, so the first caller runs all
-    /// rounds.</summary>
+    /// <summary>Updates the directory. The decisions that it makes trigger it again, so nested and concurrent calls
+    /// only make the first caller repeat the update.</summary>
     private void Refresh()
     {
         if (Interlocked.Increment(ref _refreshes) > 1) return;
@@ -153,7 +154,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     /// <returns>Whether the directory has changed.</returns>
     private bool Publish(IReadOnlyList<KeyValuePair<string, DestinationSettings>> destinations)
     {
-        // A writer that still has a former name of one of these endpoints means the same endpoint.
+        // Map former endpoint names to current ones, because another writer may still use a former name.
         var renamed = new Dictionary<string, string>();
         foreach (var (id, settings) in destinations)
             foreach (var endpoint in settings.Endpoints)

@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>Checks that a fragment is self-contained, because fragments of many hosts are concatenated without being
-/// encoded again. A Snappy copy that reaches before its block would read another host's lines, and a field that is
-/// longer than its message would swallow them.</summary>
+/// encoded again. A Snappy back-reference beyond the block's start would read another host's lines, and an overlong
+/// protobuf field would swallow them.</summary>
 internal static class FragmentCheck
 {
     /// <returns>The defect; null if the fragment can safely be concatenated with others.</returns>

@@ -13,14 +13,16 @@ namespace Weir.Routing.Cluster.Writers;
 /// record says. Thread-safe.</summary>
 internal sealed class HostInventory : IHostInventory
 {
-    /// <summary>The life of a certificate, and a month for wrong clocks.</summary>
+    /// <summary>How long the record of a retired host is kept: the life of its certificate, plus a month for wrong
+    /// clocks.</summary>
     public static readonly TimeSpan RetiredRecordLife = TimeSpan.FromDays(395);
 
     private readonly Decisions _decisions;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
 
-    /// <summary>Ids of the hosts that are alive, stopped or missing: few among years of retired ones.</summary>
+    /// <summary>Ids of the hosts that are alive, stopped or missing. This index avoids scanning years of retired
+    /// hosts.</summary>
     private readonly ConcurrentDictionary<string, bool> _current = new(StringComparer.Ordinal);
 
     /// <summary>The writers that have started and have not stopped cleanly: their names, by id.</summary>
@@ -33,7 +35,7 @@ internal sealed class HostInventory : IHostInventory
     private readonly ConcurrentDictionary<string, bool> _writers = new(StringComparer.Ordinal);
 
     private volatile Members? _members;
-    private long _readyAt; // 0 until hosts can connect
+    private long _readyAt; // when this writer began to accept hosts; 0 before that
 
     /// <param name="decisions">Must still be empty.</param>
     public HostInventory(Decisions decisions, TimeProvider time)
@@ -51,7 +53,7 @@ internal sealed class HostInventory : IHostInventory
             if (status is HostStatus.Unknown or HostStatus.Retired) _current.TryRemove(id, out _);
             else _current[id] = true;
             if (status == HostStatus.Retired) _members?.Dismiss(id);
-            // An enrolment from a slow writer, or from one whose clock is ahead, can arrive after the host's goodbye.
+            // Apply what the host has already reported: its enrolment can arrive late from another writer.
             var heard = _members?.Find(id);
             if (status == HostStatus.Unknown && heard is not null) Record(heard, heard.LastGoodbye);
             else if (heard?.LastGoodbye is not null) Ledgers.AddTenantLedger(heard);
@@ -93,7 +95,8 @@ internal sealed class HostInventory : IHostInventory
         members.Inventory = this;
     }
 
-    /// <summary>Call it when the writer has loaded the cluster's decisions and accepts hosts.</summary>
+    /// <summary>Marks the inventory as loaded. Call it when the writer has the cluster's decisions and accepts
+    /// hosts.</summary>
     public void NoteReady()
     {
         Volatile.Write(ref _readyAt, _time.GetTimestamp());
@@ -124,7 +127,7 @@ internal sealed class HostInventory : IHostInventory
     /// <summary>Whether the host retired long ago, or enrolled long ago and never reported. It is not listed.</summary>
     public bool IsExpired(ClusterDecision record)
     {
-        // By whole days, so that a writer stores at most one expiry a day for each group.
+        // Round the cutoff to a whole day, so that each group of hosts gets at most one expiry decision a day.
         var limit = new DateTimeOffset((_time.GetUtcNow() - RetiredRecordLife).UtcDateTime.Date);
         if (record.Enrolled is null || record.AtMs >= limit.ToUnixTimeMilliseconds()) return false;
         return record.Enrolled.Status == HostStatus.Unknown || Describe(record).Status == HostStatus.Retired;
@@ -142,7 +145,7 @@ internal sealed class HostInventory : IHostInventory
     public IEnumerable<InventoryHost> ListDeparted(DateTimeOffset since)
     {
         var sinceMs = since.ToUnixTimeMilliseconds();
-        // An ephemeral host runs as soon as it has enrolled, even if no report has arrived.
+        // Include ephemeral hosts that enrolled but never reported: they may have read lines all the same.
         var hosts = Records.Where(record => StoredLedgers.HasRunSince(record, since) || (record.AtMs >= sinceMs
             && record.Enrolled is { Status: HostStatus.Unknown, Lifetime: HostLifetime.Ephemeral }));
         var writers = _writers.Keys.Where(id => _decisions.Find($"writer/{id}")!.Writer.LastLinesAtMs >= sinceMs);
@@ -216,7 +219,7 @@ internal sealed class HostInventory : IHostInventory
         {
             if (_decisions.Find($"host/{member.Id}") is not { Enrolled: { } before } decision)
             {
-                // A writer, a revoked host, or a host that is recorded when its enrolment arrives from another writer.
+                // No enrolment: this is a writer, a revoked host, or a host whose enrolment has not arrived yet.
                 var isForgotten = _decisions.Find($"writer/{member.Id}") is { Writer.IsForgotten: true };
                 if (isForgotten || _decisions.IsRevoked(member.Id)) _members?.Dismiss(member.Id);
                 return;
@@ -327,8 +330,8 @@ internal sealed class HostInventory : IHostInventory
     private static ByteString Check(ByteString ledger) =>
         LedgerSummary.Decode(ledger) is null ? ByteString.Empty : ledger;
 
-    /// <summary>Every writer sees a host come and go. Only the first has to record it, and one that missed the
-    /// goodbye must not contradict one that heard it.</summary>
+    /// <summary>Whether a host's new record should be stored. Every writer sees a host come and go, but only the first
+    /// has to record it, and one that missed the goodbye must not contradict one that heard it.</summary>
     private static bool IsNews(HostRecord record, HostRecord before, bool isLastWord)
     {
         if (record.StartedAtMs != before.StartedAtMs)
@@ -350,7 +353,8 @@ internal sealed class HostInventory : IHostInventory
                 || (record.Status, before.Status) == (HostStatus.Stopped, HostStatus.Missing));
     }
 
-    /// <summary>Only a host that is not expected back, and that left no problem behind, retires by itself.</summary>
+    /// <summary>Whether a departed host retires automatically: it is not expected back, and left no problem
+    /// behind.</summary>
     private bool IsRetiring(HostRecord record, HostStatus status) =>
         status is HostStatus.Stopped or HostStatus.Missing && record is { BacklogBytes: 0, Remainder: null }
         && FindStartError(record) is null
@@ -367,7 +371,7 @@ internal sealed class HostInventory : IHostInventory
         var failure = StartFailures.Find(record, _time.GetUtcNow());
         if (failure is null) return null;
 
-        // A pod without a persistent volume returns under its name, but with a new id.
+        // Drop the error if a newer host has this name: a pod without a persistent volume returns with a new id.
         var isReplaced = record.Lifetime != HostLifetime.Permanent
             && _members?.HasRunning(record.Name, startedAfterMs: record.LastSeenMs) == true;
         return isReplaced ? null : failure.Error;
@@ -388,7 +392,7 @@ internal sealed class HostInventory : IHostInventory
         if (FindCopy() is { } copy) return copy;
         if (member is not null) return _expectedWriters.GetValueOrDefault(member.LostWriter);
 
-        // This writer has started during the partition.
+        // This writer has never heard the host, so blame an expected writer that it has not heard either.
         if (record.Status != HostStatus.Alive || !HasHeardAll) return null;
         return _expectedWriters.FirstOrDefault(writer => _members?.Find(writer.Key) is null).Value;
     }

@@ -57,8 +57,10 @@ internal sealed class HostLanes
         _bytes -= node.Value.Bytes;
     }
 
-    /// <summary>One call's hold on a lane.</summary>
-    /// <param name="uploads">Shared by the side lanes of the host, or by all its other lanes.</param>
+    /// <summary>One call's reference to a host's lane. It orders the lane's offers, and remembers their
+    /// outcomes.</summary>
+    /// <param name="uploads">Limits concurrent uploads. A host has one such gate for its side lanes, and one for its
+    /// other lanes.</param>
     internal sealed class Use(HostLanes lanes, Key key, string sender, ByteGate turn, ByteGate uploads) : IDisposable
     {
         private bool _hasTurn;
@@ -92,7 +94,7 @@ internal sealed class HostLanes
             FragmentName[] earlier = Last is { } last ? [.. last.Earlier, .. last.Finished] : [];
             if (earlier.Length > EarlierFragmentsMax) earlier = earlier[^EarlierFragmentsMax..];
             FragmentName[] finished = [.. proposal.Fragments.Take(outcome.Finished.Count).Select(NameOf)];
-            var encoded = outcome.ToByteArray(); // a tenth of the size of the object and its lists
+            var encoded = outcome.ToByteArray(); // encoded, it needs a tenth of the memory
             var bytes = OutcomeBytes + (earlier.Length + finished.Length) * FragmentBytes + encoded.Length;
             var remembered = new Remembered(key, earlier, finished, encoded, bytes);
             lock (lanes._gate)
@@ -122,7 +124,7 @@ internal sealed class HostLanes
             }
         }
 
-        // A host whose spool was restored from a copy reuses ids for other bytes.
+        // The name includes length and checksum, because a host whose spool was restored from a copy reuses ids.
         private static FragmentName NameOf(ProposedFragment fragment) =>
             new(fragment.Id, fragment.Length, fragment.Checksum);
     }

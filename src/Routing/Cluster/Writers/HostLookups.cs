@@ -10,8 +10,8 @@ namespace Weir.Routing.Cluster.Writers;
 /// that it has itself are stored, and only for tenants that it may send for.</summary>
 internal static class HostLookups
 {
-    /// <summary>The time limit of a lookup. The host gives up after one turn, and would treat silence as a dead
-    /// connection.</summary>
+    /// <summary>The time limit of a lookup. It is below the host's timeout, after which the host would treat the
+    /// connection as dead.</summary>
     private static readonly TimeSpan TimeMax = OfferLimits.TurnMax - OfferLimits.LeaseMargin;
 
     public static async Task<WriterMessage> AnswerAsync(
@@ -26,7 +26,7 @@ internal static class HostLookups
         using var late = new CancellationTokenSource(TimeMax, intake.Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         var lane = new LaneKey(lookup.Destination, endpoint.Name, lookup.Tenant, 0);
-        // Registered only for this lookup: the tenant's metrics are removed again if it has no slot here.
+        // Register the tenant during the lookup, so that its metrics are removed afterwards unless a slot uses them.
         intake.Context.Events.Lanes.Add(lane.Destination, lane.Tenant);
         try
         {

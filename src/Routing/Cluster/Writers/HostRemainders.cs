@@ -10,7 +10,7 @@ internal static class HostRemainders
     /// <summary>Returns the dead letters, held lines and read lag. Only lag that was already a problem counts, because
     /// a busy file always has a few unread bytes.</summary>
     /// <param name="state">The host's last report.</param>
-    /// <param name="last">Its second goodbye; null if there was none.</param>
+    /// <param name="last">The final goodbye, which the host sends after its last push; null if there was none.</param>
     /// <returns>Null if the host leaves no such data.</returns>
     public static HostRemainder? Find(NodeState state, Goodbye? last)
     {

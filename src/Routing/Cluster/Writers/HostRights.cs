@@ -16,7 +16,8 @@ internal static class HostRights
     private static readonly Refusal NoOperator = Refusals.Of("not_an_operator",
         "the writer rejected a host's request to other nodes", "this requires an operator token");
 
-    /// <summary>A node whose enrolment names no tenant may send for all of them.</summary>
+    /// <summary>Whether a node may send for a tenant. A node whose enrolment names no tenant may send for all of
+    /// them.</summary>
     public static bool IsEnrolledFor(NodeState node, string tenant) =>
         node.GrantedTenants.Count == 0 || node.GrantedTenants.Contains(tenant);
 

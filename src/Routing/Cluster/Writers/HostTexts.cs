@@ -38,14 +38,15 @@ internal static partial class HostTexts
         if (letter.StatusCode == 0 && letter.Reason == DropReason.IngesterError)
             return "the writer got no response from the endpoint";
         var text = isJoined && !SampleRefusal.IsFixedPhrase(letter.Detail) ? KeepOwn(letter) : letter.Detail;
-        // The host chooses its remedy by these words, and the line with them may name no stream.
+        // Keep the key words of the rejection, even from a removed line: the host chooses its remedy by them.
         var words = isJoined && text != letter.Detail ? Rejections.FindWords(letter.Detail) : null;
         if (words is not null) text = $"{words}: {text}";
         if (address.Length > 0) text = text.Replace(address, "the endpoint", StringComparison.OrdinalIgnoreCase);
         return Address().Replace(text, "(address)");
     }
 
-    /// <summary>A later push can have other hosts, or none, so the rejections are redacted now.</summary>
+    /// <summary>Redacts the rejections in a fragment's progress. That must happen now, because a later push may not
+    /// show that this one included other hosts.</summary>
     /// <inheritdoc cref="OfLetter"/>
     public static FragmentProgress OfProgress(FragmentProgress progress, bool isJoined, string address)
     {
@@ -89,7 +90,7 @@ internal static partial class HostTexts
     [GeneratedRegex("""\{(?:[^"{}]|"(?:[^"\\]|\\.)*")*\}""")]
     private static partial Regex Labels();
 
-    // Mimir and proxies name the servers behind them.
+    // Matches URLs and IP addresses with a port. Errors from Mimir and proxies name the servers behind them.
     [GeneratedRegex(@"\b[a-z]+://\S+|\b\d{1,3}(\.\d{1,3}){3}:\d+")]
     private static partial Regex Address();
 }

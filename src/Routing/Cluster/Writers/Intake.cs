@@ -203,7 +203,7 @@ internal sealed class Intake(
         foreach (var slot in OpenSlots().Where(slot => EndpointPath.Create(slot.Key) == path)) slot.Close();
     }
 
-    /// <summary>Call it when the actor of a slot has ended.</summary>
+    /// <summary>Removes a slot whose actor has ended, and eventually its tenant's metrics.</summary>
     public void Forget(Slot slot)
     {
         var isIdle = slot.IdleFor >= WriterLimits.IdleMax;
@@ -223,7 +223,8 @@ internal sealed class Intake(
         }
     }
 
-    /// <summary>Call it under the lock.</summary>
+    /// <summary>Creates and registers a slot; null if the endpoint is unknown or there are too many slots. Call it
+    /// under the lock.</summary>
     private Slot? Create(SlotKey key)
     {
         if (_slots.Count >= WriterLimits.SlotsMax

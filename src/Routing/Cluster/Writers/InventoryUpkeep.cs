@@ -6,7 +6,8 @@ namespace Weir.Routing.Cluster.Writers;
 /// It also dates the departures that no writer saw.</summary>
 internal sealed class InventoryUpkeep(Decisions decisions, HostInventory inventory, TimeProvider time)
 {
-    /// <summary>By the first run, a restarted writer has heard from the others and from its hosts.</summary>
+    /// <summary>The interval of the upkeep. It gives a restarted writer time to hear from the others and from its hosts
+    /// first.</summary>
     private static readonly TimeSpan RunEvery = TimeSpan.FromMinutes(5);
 
     public async Task RunAsync(CancellationToken cancel)
@@ -22,7 +23,7 @@ internal sealed class InventoryUpkeep(Decisions decisions, HostInventory invento
     {
         foreach (var record in decisions.All.Where(IsGoneUnseen))
         {
-            // One millisecond later, so that it loses against what another writer has seen of the host.
+            // Date the change only 1 ms after the record, so that another writer's news of the host wins.
             var dated = new ClusterDecision(record) { AtMs = record.AtMs + 1 };
             dated.Enrolled.GoneByMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             decisions.Merge(dated);

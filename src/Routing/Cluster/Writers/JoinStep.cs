@@ -3,10 +3,11 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>Why a writer needs a new actor system.</summary>
 internal enum RestartReason
 {
-    /// <summary>The split-brain resolver has downed it, or Akka has ended it for another reason.</summary>
+    /// <summary>The split-brain resolver has downed the writer, or Akka has ended its actor system for another
+    /// reason.</summary>
     Downed,
 
-    /// <summary>The cluster did not accept it in time.</summary>
+    /// <summary>The cluster did not accept the writer in time.</summary>
     JoinTimedOut,
 
     /// <summary>The writer should be in another cluster than the one that this actor system has tried.</summary>

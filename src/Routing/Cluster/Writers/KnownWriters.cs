@@ -12,7 +12,7 @@ internal sealed class KnownWriters
     private const int FormerAddressesMax = 64;
 
     private readonly Decisions _decisions;
-    // avoids scanning the decisions about all hosts
+    // The subjects of the decisions about writers and backlog moves. This index avoids scanning all decisions.
     private readonly ConcurrentDictionary<string, bool> _subjects = new();
     private readonly ConcurrentDictionary<string, bool> _linked = new();
 
@@ -59,7 +59,7 @@ internal sealed class KnownWriters
     {
         if (state is null ? _linked.TryRemove(id, out _) : _linked.TryAdd(id, true)) Changed?.Invoke();
         if (state is not { AppliesPolicies: false, Destinations.Count: > 0 }) return;
-        // A writer of release 0.2 does not announce itself.
+        // Announce the endpoints on behalf of a writer of release 0.2, which does not do that itself.
         Announce(new KnownWriter { Id = id, Name = state.Name }, state.Destinations.SelectMany(destination =>
             destination.Endpoints.Select(name => new KnownEndpoint { Destination = destination.Id, Name = name })));
     }

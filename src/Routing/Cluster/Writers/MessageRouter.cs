@@ -14,10 +14,12 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
 {
     private const int InboxMax = 1024;
 
-    /// <summary>A host is sent requests and directories, which are small.</summary>
+    /// <summary>The limit on the queued messages for a host. It only gets small ones, such as requests and
+    /// directories.</summary>
     private const long HostOutboxBytesMax = 4L << 20;
 
-    /// <summary>Another writer is sent the states of all hosts at once: 100,000 of 1 KiB.</summary>
+    /// <summary>The limit on the queued messages for another writer. It fits the states of 100,000 hosts of 1 KiB each,
+    /// which are sent at once.</summary>
     private const long WriterOutboxBytesMax = 256L << 20;
 
     /// <summary>The approximate maximum rate at which all hosts of a writer together report.</summary>
@@ -33,7 +35,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     private readonly HashSet<Link> _writers = [];
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
     private ByteString? _ownState;
-    private int _toldOf; // host count when the report gap was last sent to all
+    private int _toldOf; // the number of hosts when the directory was last sent to all
 
     public int HostCount => _hosts.Count;
 
@@ -118,7 +120,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
             if (!link.Peer.IsWriter)
             {
                 _hosts.Add(link);
-                // Send all hosts a new report gap when their number has doubled since the last time.
+                // Resend the directory to all hosts when their number has doubled, to lower how often they report.
                 if (_hosts.Count >= Math.Max(2 * _toldOf, ReportsPerSecond)) TellDirectory();
                 else link.Outbox.TryPost(DirectoryFor(link.OwnEndpoints));
                 return;
@@ -163,7 +165,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
 
         if (wrapped.Prompt && link.Peer.IsWriter) PostStates(link);
-        if (wrapped.Envelope is not { } envelope) return; // or a message from a later version
+        if (wrapped.Envelope is not { } envelope) return; // skips unknown message types too
         if (Read(link, envelope) is not { } message) return;
         if (message.State is not null && !link.Peer.IsWriter)
         {
@@ -183,7 +185,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
         else if (Deliver(link, message) is { } bytes) await HandOnAsync(bytes);
 
-        // The host waits for the writer to end the call. If it ended the call itself, a reset could lose the goodbye.
+        // End the call after a host's final goodbye. The host waits for that, because a reset could lose the goodbye.
         if (message.Goodbye is { HasBacklogBytes: true } && !link.Peer.IsWriter)
             throw new CallException("the host has stopped");
     }
@@ -221,7 +223,8 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         var bytes = message.ToByteString();
         lock (_gate)
         {
-            // When a clone goes, its original must report again, or it would count as gone too.
+            // When one of two hosts with the same id departs, prompt the other to report, or it would count as gone
+            // too.
             if (message.Goodbye is not null && _routes.MayHaveTwin(message.From))
                 foreach (var twin in _hosts.Where(host => host != link && host.Peer.Id == message.From))
                     twin.Outbox.TryPost(new LinkMessage { Prompt = true });

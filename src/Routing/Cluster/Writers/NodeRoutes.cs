@@ -53,7 +53,7 @@ internal sealed class NodeRoutes(TimeProvider time)
         var isSameRun = former?.Run.HasSent(message) == true;
         if (isSameRun && message.State.Sequence < former!.Last.State.Sequence) return Arrival.Stale;
         var isTwin = !isSameRun && former?.ReplacedRun?.HasSent(message) == true;
-        // Prompt the former run. A process that has ended does not answer, but a copy does.
+        // Ask the node's former process to report. One that has ended does not answer, but a copied host does.
         if (former is { Link.Peer.IsWriter: false } && !isSameRun && !isTwin)
             former.Link.Outbox.TryPost(new LinkMessage { Prompt = true });
         _routes[message.From] = new Route(

@@ -38,7 +38,8 @@ internal sealed class Offer
         var accounts = new Dictionary<long, long>();
         foreach (var proposed in proposal.Fragments)
         {
-            // Map to writer-wide accounts. A dead letter has entries of one account, and so of one host.
+            // Give each of the host's ledger accounts an id that is unique on this writer. A dead letter names one
+            // account, which then identifies its host.
             if (!accounts.TryGetValue(proposed.Account, out var account))
                 accounts[proposed.Account] = account = Interlocked.Increment(ref _lastAccount);
             fragments.Add(new Fragment(key, [], proposed.Contents.ToFacts(), _buffer.AsMemory(offset, proposed.Length))
@@ -56,10 +57,10 @@ internal sealed class Offer
 
     public Proposal Proposal { get; }
 
-    /// <summary>Its share of the writer's budget.</summary>
+    /// <summary>The offer's share of the writer's memory budget.</summary>
     public Admission Room { get; }
 
-    /// <summary>Empty after <see cref="End"/>.</summary>
+    /// <summary>The offered fragments; empty after <see cref="End"/>.</summary>
     public IReadOnlyList<Fragment> Fragments { get; private set; }
 
     /// <summary>The compressed size of the offer.</summary>
@@ -191,7 +192,7 @@ internal sealed class Offer
             if (_buffer is null) return;
             ArrayPool<byte>.Shared.Return(_buffer);
             _buffer = null;
-            // Akka.Streams keeps the last element of a connection, and the fragments refer to the buffer.
+            // Drop the fragments: they refer to the buffer, and Akka.Streams keeps the last offer reachable.
             Fragments = [];
             outcome.Finished.Add(_outcomes.TakeWhile(one => one is not null));
             if (_unverified is not null) outcome.Unverified.Add(_unverified.Take(outcome.Finished.Count));

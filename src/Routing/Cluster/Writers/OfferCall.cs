@@ -9,15 +9,16 @@ namespace Weir.Routing.Cluster.Writers;
 internal sealed class OfferCall(
     TimedCall<WriterMessage, HostMessage> call, Caller caller, Intake intake, CancellationToken cancel)
 {
-    /// <summary>An offer needs at least this much of its lease left when it starts to wait for a batch.</summary>
+    /// <summary>If less than this is left of an offer's lease, a heartbeat renews it before the offer waits for a
+    /// batch.</summary>
     private static readonly TimeSpan LeaseMin = OfferLimits.Lease - OfferLimits.HeartbeatEvery / 2;
 
     /// <summary>The push timeout that hosts assume for an endpoint without one. A push that takes longer may be
     /// duplicated.</summary>
     private static readonly TimeSpan UnlimitedPush = TimeSpan.FromMinutes(1);
 
-    /// <summary>The longest push timeout that hosts assume for an endpoint without lookups, which gets the push again
-    /// anyway.</summary>
+    /// <summary>The longest push timeout that is reported to hosts for an endpoint without lookups. Waiting longer
+    /// would not help, because a push in doubt is then repeated anyway.</summary>
     private static readonly TimeSpan UnaskedPush = TimeSpan.FromSeconds(10);
 
     private readonly IntakeContext _context = intake.Context;
@@ -173,8 +174,8 @@ internal sealed class OfferCall(
         return offer.Ended.IsCompleted;
     }
 
-    /// <summary>Opens the successor of a closed slot. A slow upload can outlast every stand-in, so its offer moves on
-    /// to the next one.</summary>
+    /// <summary>Opens the successor of a closed slot. A temporary slot can close during a slow upload, and the offer
+    /// then moves to the new one.</summary>
     /// <returns>Null when the offer has to go back to its host.</returns>
     private async ValueTask<Slot?> OpenSuccessorAsync(Slot closed, Proposal proposal) =>
         (proposal.WantsRelay || await intake.LocateAsync(closed.Key, cancel) is null)
@@ -185,7 +186,7 @@ internal sealed class OfferCall(
     private async ValueTask<Refusal?> ReceiveAsync(Offer offer)
     {
         _askedAt = _context.Time.GetTimestamp();
-        // A relay gives the receipts itself. An older one would not pass them on during the upload.
+        // Give no receipts to a relaying writer: it sends its own to the host, or, if older, would not forward them.
         await SendAsync(new WriterMessage { Demands = true, GivesReceipts = offer.Proposal.RelayedFor is null });
         var upload = new UploadReader(call, _context.Incarnation, _context.Time);
         for (var left = offer.Bodies; left.Length > 0;)
@@ -194,7 +195,7 @@ internal sealed class OfferCall(
             if (chunk.IsEmpty || chunk.Length > left.Length) return ProposalCheck.Undemanded;
             chunk.Memory.CopyTo(left);
             left = left[chunk.Length..];
-            // Slow hosts must not use up the endpoint's part of the budget.
+            // Move a slow upload to the budget for stalled offers, so that it leaves its endpoint's memory to others.
             if (_context.Time.GetElapsedTime(_askedAt) > WriterLimits.SlowFetchAfter) offer.Room.TryStall();
         }
 

@@ -21,7 +21,7 @@ internal sealed class OfferProgress(Proposal proposal)
     /// <summary>Set when the host should hear from the writer before the next regular heartbeat.</summary>
     public Signal Due { get; } = new();
 
-    /// <summary>Set when the host has answered.</summary>
+    /// <summary>Set when the host has answered a heartbeat, which confirms that it has stored the progress.</summary>
     public Signal Answered { get; } = new();
 
     public bool IsStored

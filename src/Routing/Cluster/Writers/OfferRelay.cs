@@ -47,7 +47,7 @@ internal static class OfferRelay
         {
             var chunk = await host.ReadAsync();
             await owner.SendAsync(new HostMessage { Chunk = chunk });
-            bytes = chunk.IsEmpty ? 0 : bytes - chunk.Length; // the owner refuses an empty chunk
+            bytes = chunk.IsEmpty ? 0 : bytes - chunk.Length; // stop at an empty chunk, which the owner rejects
         }
     }
 }

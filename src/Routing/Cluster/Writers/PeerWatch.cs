@@ -15,7 +15,8 @@ internal sealed class PeerWatch(KnownWriters known, WriterProbe probe, TimeProvi
     private readonly Signal _changed = new();
     private volatile Fault? _fault;
 
-    /// <summary>Null unless an address has failed in two rounds, which rules out a restart.</summary>
+    /// <summary>The fault for a writer whose address has failed two consecutive tests, which rules out a restart;
+    /// otherwise null.</summary>
     public Fault? Fault => _fault is { } fault && known.IsRunning(fault["id"]) ? fault : null;
 
     public async Task RunAsync(CancellationToken cancel)

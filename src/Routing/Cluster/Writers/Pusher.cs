@@ -11,7 +11,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>Feeds one batch of offers at a time to the same <see cref="LaneWriter"/> that a standalone node uses. It
-/// acts as that writer's queue, and as its gate, which checks the leases.</summary>
+/// acts as that writer's queue, and checks the offers' leases before each request.</summary>
 /// <remarks>When a lease ends, the lane's writer is interrupted and begins again with the other offers.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Its token source has no timer, and a late caller may cancel it")]
 internal sealed class Pusher : ILaneQueue, IPushGate
@@ -28,12 +28,12 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     private readonly LaneWriter _writer;
     private int _witnessTurn;
 
-    // Under the slot's lock.
+    // These fields are guarded by the slot's lock.
     private readonly List<Offer> _offers = [];
     private readonly Dictionary<Fragment, Offer> _taken = [];
     private CancellationTokenSource _interruption = new();
-    private int _catchUpBytes; // reserved in the budget
-    private int _requests; // in flight
+    private int _catchUpBytes; // memory reserved for late lines
+    private int _requests; // requests in flight
     private bool _isInterrupted;
 
     public Pusher(Slot slot, IPushGate tenant, IntakeContext context)
@@ -81,7 +81,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     /// <summary>Whether the push has fragments of several hosts. Read it under the slot's lock.</summary>
     private bool IsJoined => _taken.Values.DistinctBy(offer => offer.Host.Id).Count() > 1;
 
-    /// <summary>Call it under the slot's lock.</summary>
+    /// <summary>Takes over the offers of a batch. Call it under the slot's lock.</summary>
     public void Begin(IReadOnlyList<Offer> batch)
     {
         IsBusy = true;
@@ -160,7 +160,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         lock (_slot.Gate)
         {
             var isJoined = IsJoined;
-            // Entries of an unknown host must not be lost or go to another host, so every host keeps all its entries.
+            // If a dead letter's host is unknown, each host dead-letters its whole fragment, so that none is lost.
             if (letters.FirstOrDefault(one => one.Account == 0 && one.Facts.Entries > 0) is { } stray)
             {
                 foreach (var fragment in fragments)
@@ -332,8 +332,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         if (isInterrupted) Interrupt();
     }
 
-    /// <summary>Adds a late fragment to a push beyond the batch size, but only if its host keeps progress. Otherwise a
-    /// stop has to wait for the whole push, so that push stays small.</summary>
+    /// <summary>Adds a fragment of late lines to a push beyond the batch size. Its host must store push progress, or a
+    /// stop would have to wait for the whole large push.</summary>
     private bool TryExtend(Offer offer, Fragment fragment, TakeLimit limit)
     {
         var bytes = fragment.Facts.UncompressedLength;
@@ -368,7 +368,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
-    /// <summary>Call it under the lock.</summary>
+    /// <summary>Whether the leases allow another request. Revokes expired offers. Call it under the lock.</summary>
     private bool HoldLeases()
     {
         foreach (var offer in _taken.Values)

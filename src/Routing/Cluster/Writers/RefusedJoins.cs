@@ -7,7 +7,7 @@ namespace Weir.Routing.Cluster.Writers;
 /// lines on their disks, and the writers would otherwise not know of them. Thread-safe.</summary>
 internal sealed class RefusedJoins
 {
-    /// <summary>Further hosts are only counted in the metrics.</summary>
+    /// <summary>The maximum number of tracked hosts. Further ones are only counted in the metrics.</summary>
     public const int HostsMax = 10_000;
 
     private const int NamesMax = 3;
@@ -16,13 +16,15 @@ internal sealed class RefusedJoins
     /// s.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromMinutes(10);
 
-    /// <summary>Another writer dates the host's enrolment by its own clock.</summary>
+    /// <summary>The tolerance when an enrolment's time is compared with a refusal's, because another writer may have
+    /// dated it.</summary>
     private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromMinutes(1);
 
     private readonly TokenRegistry _tokens;
     private readonly TimeProvider _time;
 
-    /// <summary>By the host's name, because each run of <c>weir cluster join</c> has a new key.</summary>
+    /// <summary>The refused attempts by host name, not by id, because each run of <c>weir cluster join</c> has a new
+    /// key.</summary>
     private readonly Dictionary<string, Attempts> _byName = new(StringComparer.Ordinal);
 
     public RefusedJoins(Decisions decisions, TokenRegistry tokens, TimeProvider time)
@@ -85,7 +87,7 @@ internal sealed class RefusedJoins
         var joinedAtMs = host.JoinedAtMs > 0 ? host.JoinedAtMs : decision.AtMs;
         lock (_byName)
         {
-            // The record of an earlier host with that name can change too.
+            // Compare the times, because the decision may be about an earlier host with the same name.
             if (_byName.TryGetValue(host.Name, out var attempts)
                 && joinedAtMs >= (attempts.Last - ClockDifferenceMax).ToUnixTimeMilliseconds())
                 _byName.Remove(host.Name);

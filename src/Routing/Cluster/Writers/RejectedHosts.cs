@@ -13,7 +13,7 @@ internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
     /// s.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromMinutes(2);
 
-    // At most one entry per record of the inventory.
+    // The first and last rejected call, by host id. Only enrolled hosts are added, which bounds the size.
     private readonly ConcurrentDictionary<string, (DateTimeOffset First, DateTimeOffset Last)> _calls = new();
 
     public void Add(string id)
@@ -25,7 +25,7 @@ internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
     public bool Contains(string id) =>
         _calls.TryGetValue(id, out var calls) && time.GetUtcNow() - calls.Last <= ShownFor;
 
-    /// <summary>The host is accepted again.</summary>
+    /// <summary>Removes a host that is accepted again.</summary>
     public void Remove(string id) => _calls.TryRemove(id, out _);
 
     /// <summary>Forgets the hosts that have stopped calling, are accepted again or are revoked.</summary>

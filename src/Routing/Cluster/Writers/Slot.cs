@@ -22,7 +22,7 @@ internal sealed class Slot
     private readonly string _laneId;
     private readonly ByteGate _flowing;
     private readonly Channel<Announcement> _queue = Channel.CreateBounded<Announcement>(WriterLimits.AnnouncementsMax);
-    private readonly HashSet<Announcement> _announced = []; // until they are fetched or withdrawn
+    private readonly HashSet<Announcement> _announced = []; // offers not yet fetched or withdrawn
     private readonly HashSet<Offer> _inHand = [];
     private readonly List<Pusher> _pushers = [];
     private readonly ChangeSignal _changed = new();
@@ -126,7 +126,8 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>The share of a batch that an offer fills, by bytes or by count.</summary>
+    /// <summary>Returns an offer's cost against <see cref="FetchCostMax"/>: its uncompressed size, but at least an
+    /// equal share of a batch, and at most a whole batch.</summary>
     public int GetFetchCost(Announcement announced) =>
         Math.Clamp(announced.RequestBytes, BatchBytes / WriterLimits.OffersMax, BatchBytes);
 
@@ -148,7 +149,7 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Has no effect after <see cref="Add"/>.</summary>
+    /// <summary>Withdraws an announced offer. Has no effect after <see cref="Add"/>.</summary>
     public void Withdraw(Announcement announced)
     {
         lock (Gate) _announced.Remove(announced);
@@ -279,7 +280,7 @@ internal sealed class Slot
         foreach (var offer in offers) await offer.Ended;
     }
 
-    /// <summary>Call it under the lock.</summary>
+    /// <summary>Ends an offer and removes it from the slot. Call it under the lock.</summary>
     public void End(Offer offer)
     {
         offer.Pusher = null;
@@ -292,7 +293,7 @@ internal sealed class Slot
     {
         Offer[] offers;
         lock (Gate) offers = [.. _inHand];
-        foreach (var offer in offers) offer.Revoke(); // all first, or a pusher would continue with the others
+        foreach (var offer in offers) offer.Revoke(); // revoke all first, or a pusher would go on with the rest
         foreach (var offer in offers) Revoke(offer);
     }
 

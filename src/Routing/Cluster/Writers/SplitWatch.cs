@@ -22,7 +22,7 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
     public static readonly TimeSpan BreakAfter = ClusterJoin.PauseMax * 3;
 
     private readonly Lock _gate = new();
-    private readonly List<Peer> _peers = []; // the unsettled ones
+    private readonly List<Peer> _peers = []; // writers not yet stably in this writer's cluster
     private long? _outsideSince = time.GetTimestamp();
     private DateTimeOffset _leftAt = time.GetUtcNow();
     private string _target = "";
@@ -36,7 +36,7 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
             if (HasLasted(_outsideSince, IsolatedAfter))
                 return FleetFaults.WriterIsolated.Create(_target).With("port", actorPort) with { Since = _leftAt };
 
-            // An isolated writer reports that itself.
+            // Skip the peers that are in no cluster: they report that themselves.
             var split = _peers.Where(peer => peer.IsSplit && !IsSilent(peer))
                 .Where(peer => !HasLasted(peer.OutsideSince, IsolatedAfter)).ToList();
             if (split.Count == 0) return null;

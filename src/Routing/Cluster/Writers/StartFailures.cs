@@ -33,7 +33,7 @@ internal static class StartFailures
         return record.Lifetime == HostLifetime.Permanent || GetAge(failure, now) < ShownFor ? failure : null;
     }
 
-    /// <param name="last">Its second goodbye; null if there was none.</param>
+    /// <param name="last">The final goodbye, which the host sends after its last push; null if there was none.</param>
     /// <returns>The failure for the new record of a host that has departed.</returns>
     public static StartFailure? FindAtDeparture(HostRecord record, Goodbye? last, DateTimeOffset now) =>
         last is null ? Find(record, now) : Create(record, last.StartError, now);

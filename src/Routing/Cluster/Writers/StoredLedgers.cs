@@ -10,11 +10,12 @@ namespace Weir.Routing.Cluster.Writers;
 /// Thread-safe.</summary>
 internal sealed class StoredLedgers
 {
-    /// <summary>With at most 1 KiB each, summaries add at most 10 MiB to the replicated decisions.</summary>
+    /// <summary>The maximum number of hosts whose ledger summaries are kept. At 1 KiB each, they add 10 MiB to the
+    /// replicated decisions.</summary>
     public const int HostsMax = 10_000;
 
-    /// <summary>The maximum size of all totals by tenant. One gossip message of 16 MiB carries up to a quarter of all
-    /// decisions.</summary>
+    /// <summary>The maximum size of all hosts' ledger totals by tenant. A gossip message carries up to a quarter of the
+    /// decisions, and is limited to 16 MiB.</summary>
     public const int TenantBytesMax = 16 << 20;
 
     /// <summary>Totals are kept for as long as a ledger query can reach back to them.</summary>
@@ -31,7 +32,7 @@ internal sealed class StoredLedgers
         decisions.Changed += decision =>
         {
             var subject = Decisions.SubjectOf(decision);
-            // Events of two threads can arrive in either order.
+            // Read the current decision under the lock, because the events of two threads can arrive in either order.
             lock (_bySubject)
             {
                 var current = decisions.Find(subject);
@@ -54,8 +55,8 @@ internal sealed class StoredLedgers
         return isOfLastRun ? host.TenantLedger : ByteString.Empty;
     }
 
-    /// <returns>The summary if it is enough, because it is much smaller; otherwise the totals by tenant, if the record
-    /// has them. Null without either.</returns>
+    /// <returns>The small summary if it covers the query; otherwise the totals by tenant, or the summary if the record
+    /// has none. Null if it has neither.</returns>
     public static LedgerSummary? Decode(ClusterDecision record, DateTimeOffset since, bool needsTenants)
     {
         var summary = LedgerSummary.Decode(GetLedger(record));
@@ -117,7 +118,7 @@ internal sealed class StoredLedgers
 
     private void Remove(ClusterDecision record, bool keepsSummary)
     {
-        // One millisecond later: all writers make the same decision, and it loses against a newer one.
+        // Date the change 1 ms after the record, so that all writers make the same decision and a newer one wins.
         var trimmed = new ClusterDecision(record) { AtMs = record.AtMs + 1 };
         var summary = keepsSummary ? GetLedger(record) : ByteString.Empty;
         if (trimmed.Enrolled is { } enrolled)

@@ -6,7 +6,7 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>Warns before named tokens expire. The alert <c>WeirTokenExpires</c> has the same conditions.</summary>
 internal static class TokenExpiry
 {
-    /// <summary>Leaves room for other faults in a writer's state.</summary>
+    /// <summary>The maximum number of expiry notes. It leaves room for other faults in a writer's state.</summary>
     private const int NotesMax = 10;
 
     /// <summary>A token with a shorter life is meant for one occasion, and gets no warning.</summary>

@@ -15,7 +15,7 @@ internal sealed class TokenRegistry
     private const int NameLengthMax = 64;
     private const string UnnamedPrefix = "unnamed-";
 
-    /// <summary>Each stands for all unnamed tokens of its role.</summary>
+    /// <summary>One record per role, which stands for all unnamed tokens of that role.</summary>
     private static readonly TokenRecord[] Unnamed =
     [
         .. new[] { TokenRole.Host, TokenRole.Writer, TokenRole.Operator }
@@ -26,7 +26,8 @@ internal sealed class TokenRegistry
     private readonly KnownWriters _writers;
     private readonly TimeProvider _time;
     private readonly Lock _adding = new();
-    private readonly ConcurrentDictionary<string, bool> _ids = new(); // avoids scanning the decisions about all hosts
+    // The ids of the tokens that have a decision. This index avoids scanning all decisions.
+    private readonly ConcurrentDictionary<string, bool> _ids = new();
 
     /// <param name="decisions">Must not contain tokens yet.</param>
     public TokenRegistry(Decisions decisions, KnownWriters writers, TimeProvider time)
@@ -107,7 +108,7 @@ internal sealed class TokenRegistry
     public List<ClusterDecision> Revoke(string name)
     {
         var named = All.FindAll(token => token.Name == name);
-        // An older writer accepts no named token, so one that joins later must not block their revocation.
+        // Only unnamed tokens need all writers upgraded: an older writer accepts no named token anyway.
         if (named.Exists(IsUnnamed) && FindOlderWriter() is { } older) throw new InvalidDataException(older.Message);
         return named.ConvertAll(token =>
             _decisions.Decide(new ClusterDecision { Token = new TokenRecord(token) { IsRevoked = true } }));
@@ -124,7 +125,7 @@ internal sealed class TokenRegistry
             return $"a token can have up to {TenantsMax} tenants of up to {OfferLimits.NameLengthMax} characters";
         // In a search, the empty tenant means all tenants.
         if (token.Role == TokenRole.Reader && token.Tenants.Contains("")) return "--tenant must not be empty";
-        // During a key rotation, the replacement of a token may have the same name.
+        // Compare only within one key generation, so that a replacement during a key rotation can keep its name.
         var active = All.FindAll(one => IsActive(one) && !IsUnnamed(one) && one.KeyGeneration == token.KeyGeneration);
         if (active.Exists(one => one.Name == token.Name))
             return $"the token {token.Name} exists; choose another name, or `weir cluster tokens revoke {token.Name}`";

@@ -4,8 +4,8 @@ namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>The memory budget for the offers in all slots of a writer. Offers are admitted in the order of their
 /// requests, and a lane requests one at a time, which is fair among hosts.</summary>
-/// <remarks>A slow endpoint uses up only its own part. Stalled offers leave that part to the endpoint's other
-/// tenants.</remarks>
+/// <remarks>Half of the budget is divided among the endpoints, so a slow endpoint uses up only its own part. Offers
+/// that make no progress move to the other half, which leaves that part to other tenants.</remarks>
 internal sealed class WriterBudget(long bytes)
 {
     private readonly Lock _gate = new();
@@ -36,8 +36,8 @@ internal sealed class WriterBudget(long bytes)
         lock (_gate) return _flowing[(destination, endpoint)];
     }
 
-    /// <summary>Reserves memory for the requests of a catch-up, which are composed in advance. It takes at most half of
-    /// the part for stalled offers, and is given back by <see cref="EndStall"/>.</summary>
+    /// <summary>Reserves memory for a large push of late lines. Half of the budget is set aside for stalled offers, and
+    /// this may fill up to half of that. <see cref="EndStall"/> releases it.</summary>
     public bool TryReserveCatchUp(int more) => TryAdd(more, bytes / 4);
 
     public bool TryStall(int more) => TryAdd(more, bytes / 2);

@@ -8,21 +8,23 @@ internal static class WriterLimits
     /// slow.</summary>
     public const long BudgetBytes = 256L << 20;
 
-    /// <summary>The maximum number of concurrent pushes per writer actor. With 16 slots a tenant has 64, or 400 MiB per
-    /// second at 150 ms per push.</summary>
+    /// <summary>The maximum number of concurrent pushes per writer actor. With 16 slots, a tenant has 64 pushes of 1
+    /// MiB, or 400 MiB per second at 150 ms each.</summary>
     public const int PushesMax = 4;
 
-    /// <summary>Announcements queued for a slot's stream. Further calls wait for a place, in order.</summary>
+    /// <summary>The maximum number of announced offers that are queued for a slot. Further calls wait, in
+    /// order.</summary>
     public const int AnnouncementsMax = 256;
 
     /// <summary>Batches whose bytes a writer actor fetches at a time: one for each push.</summary>
     public const int FetchedBatchesMax = PushesMax;
 
-    /// <summary>A fetch that takes longer makes way for those of other hosts, and continues beside them.</summary>
+    /// <summary>An upload that takes longer than this stops counting against the fetch limit, so that other hosts'
+    /// uploads can start.</summary>
     public static readonly TimeSpan SlowFetchAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>A proposal without demand is answered this soon, because hosts limit their unanswered
-    /// proposals.</summary>
+    /// <summary>How soon a writer tells a host to wait if it cannot fetch its offer yet. It is short, because hosts
+    /// limit their unanswered proposals.</summary>
     public static readonly TimeSpan FirstWaitsAfter = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The maximum number of offers in a push. A lookup queries the streams of all of them.</summary>
@@ -39,7 +41,8 @@ internal static class WriterLimits
     /// itself: the lease keeps that safe.</summary>
     public static readonly TimeSpan LocateWithin = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a writer stands in for an owner before it asks the cluster again.</summary>
+    /// <summary>How long a writer serves a slot for which the cluster has named no owner, before it asks
+    /// again.</summary>
     public static readonly TimeSpan StandInFor = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum number of writer actors on one writer: 16 slots for each of 10,000 tenants.</summary>

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>The options of a component, or of a block in it, that open a port. The doctor checks their address.
-/// </summary>
+/// <summary>The options of a component, or of a block in it, that open a port. The configuration checks read their
+/// address.</summary>
 internal interface IListenerOptions
 {
     ListenerArguments Listener { get; }

@@ -53,10 +53,10 @@ public sealed class InlineAttribute : Attribute;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class RangeAttribute : Attribute
 {
-    /// <summary>The largest allowed value; null for no upper limit.</summary>
+    /// <summary>The smallest allowed value; null for no lower limit.</summary>
     public string? Min { get; init; }
 
-    /// <summary>The smallest allowed value; null for no lower limit.</summary>
+    /// <summary>The largest allowed value; null for no upper limit.</summary>
     public string? Max { get; init; }
 }
 

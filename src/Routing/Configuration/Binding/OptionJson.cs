@@ -57,7 +57,7 @@ public static class OptionJson
             label => label.Key, label => Show(label.Value, OptionKinds.ClassifyEntry(OptionKind.Plain, label.Key))))
         .ToArray();
 
-    // In file order, each with its block's name: [{"stage.json": {…}}, …]
+    // Writes a sequence of blocks in file order, each under its name: [{"stage.json": {…}}, …]
     private static void WriteSequence(Utf8JsonWriter writer, IEnumerable? members)
     {
         writer.WriteStartArray("blocks");

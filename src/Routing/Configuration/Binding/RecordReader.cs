@@ -127,7 +127,8 @@ public sealed class RecordReader
             slot.Set(record, value);
     }
 
-    /// <summary>Prometheus groups the values of a header by their origin.</summary>
+    /// <summary>Returns a header's values as one list. Prometheus' YAML groups them under <c>values</c>, <c>secrets</c>
+    /// and <c>files</c>; files are read separately.</summary>
     private Value ReadHeader(Value header, string path)
     {
         if (header is not ObjectValue origins) return header;

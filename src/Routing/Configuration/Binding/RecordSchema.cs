@@ -91,7 +91,7 @@ internal sealed class RecordSchema
     private static object New(Type type) => Activator.CreateInstance(type)
         ?? throw new InvalidOperationException($"{type} cannot be created");
 
-    // Every record has this method; the compiler gives it a name that C# cannot call.
+    // Copies a record through its compiler-generated clone method, whose name C# cannot call directly.
     private static object Copy(object record) =>
         record.GetType().GetMethod("<Clone>$")?.Invoke(record, null) ?? New(record.GetType());
 

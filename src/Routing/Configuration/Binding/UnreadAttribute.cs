@@ -1,6 +1,6 @@
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>Marks an argument that no rule of its record reads. The record is validated even while the value is
-/// unknown, as the export of another component is in <c>weir validate</c>.</summary>
+/// <summary>Marks an argument that its record's validation does not read. The record is then validated even if the
+/// value is unknown, as another component's export is in <c>weir validate</c>.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class UnreadAttribute : Attribute;

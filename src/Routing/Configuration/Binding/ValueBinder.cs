@@ -79,7 +79,7 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
         return null;
     }
 
-    // As in Alloy, null is the type's zero, not the argument's default.
+    // As in Alloy, null binds to the type's zero value, not to the argument's default.
     private static bool BindNull(Type type, Type? nullable, out object? result)
     {
         if (nullable is not null) return Done(null, out result);

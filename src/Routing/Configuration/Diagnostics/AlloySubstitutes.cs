@@ -49,7 +49,7 @@ internal static class AlloySubstitutes
         arguments.Add(("forward_to", forwardTo ?? "[prometheus.remote_write.default.receiver]"));
         var width = arguments.Max(argument => argument.Name.Length);
         var body = string.Concat(arguments.Select(one => $"  {one.Name.PadRight(width)} = {one.Value}\n"));
-        // Exporters of several kinds often have the same label.
+        // Include the exporter's name in the label, because exporters of different kinds often share a label.
         var scrapeLabel = label is null || label == name ? name : $"{name}_{label}";
         var scrape = $"prometheus.scrape \"{scrapeLabel}\" {{\n{body}}}";
         return forwardTo is null ? $"{scrape}\n{RemoteWriteBlock}" : scrape;

@@ -5,7 +5,7 @@ namespace Weir.Routing.Configuration.Diagnostics;
 public sealed class DiagnosticBag
 {
     private readonly List<Diagnostic> _items = [];
-    private readonly List<int> _suspects = []; // indexes of items
+    private readonly List<int> _suspects = []; // indexes of the warnings that Suspect has added
 
     /// <summary>The diagnostics in order of discovery.</summary>
     public IReadOnlyList<Diagnostic> Items => _items;

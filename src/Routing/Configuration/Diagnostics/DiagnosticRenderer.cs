@@ -6,7 +6,7 @@ namespace Weir.Routing.Configuration.Diagnostics;
 /// a hint. Secrets in the line are masked.</summary>
 public static class DiagnosticRenderer
 {
-    // Longer lines are cut, because a minified line would scroll the message out of sight.
+    // The maximum length of a quoted source line. A minified line would scroll the message out of sight.
     private const int ExcerptMax = 160;
 
     /// <summary>Renders all diagnostics, sorted by location and separated by blank lines. Returns "" if there are

@@ -8,11 +8,12 @@ namespace Weir.Routing.Configuration.Diagnostics;
 /// messages.</summary>
 internal sealed partial class RedactedSource(SourceFile source)
 {
-    /// <summary>A message is compared with this many characters before and after the start of its place.</summary>
+    /// <summary>How many characters before and after a diagnostic's location are searched for secrets that its message
+    /// repeats.</summary>
     private const int QuotedMax = 4096;
 
-    // The only cycle between folders, which FolderTests names. A diagnostic redacts itself, so that no caller can
-    // forget to, and the redactor needs the parsers, which report diagnostics.
+    // Whether each character is secret. Calling Redactor forms the only cycle between folders (see FolderTests):
+    // diagnostics redact themselves, and the redactor needs the parsers, which report diagnostics.
     private readonly bool[] _hidden = Redactor.FindHidden(source);
 
     public bool HidesAny(SourcePlace place) => _hidden.AsSpan(place.Offset, place.Length).Contains(true);
@@ -46,7 +47,8 @@ internal sealed partial class RedactedSource(SourceFile source)
         var text = source.Text[start..end];
         var visible = ShowLine(place.Line) + Show(start, end - start);
         message = Quoted().Replace(message, quote => ShowQuote(quote.Value, text, start, visible));
-        // An ordinary word such as "file" stays: masking it in a known sentence would reveal that it is the password.
+        // Mask repeated words, but not ordinary ones such as "file": a gap in a known sentence would reveal the
+        // password.
         var words = Word().Matches(text).Select(word => word.Value).ToHashSet();
         return Word().Replace(message, word =>
         {
@@ -61,7 +63,7 @@ internal sealed partial class RedactedSource(SourceFile source)
     {
         var content = quote[1..^1].TrimEnd('…', '.');
         if (!content.Any(char.IsLetterOrDigit) || visible.Contains(content, StringComparison.Ordinal)) return quote;
-        // A hint can propose the same text with underscores.
+        // Ignore punctuation when searching, because a hint may quote the secret with underscores instead.
         var at = Punctuation().Replace(text, "_")
             .IndexOf(Punctuation().Replace(content, "_"), StringComparison.Ordinal);
         return at < 0 ? quote : $"\"{Show(start + at, content.Length)}\"";

@@ -49,7 +49,7 @@ public sealed class SourceFile
     public static SourceFile Decode(string name, ReadOnlySpan<byte> utf8)
     {
         var text = TextDecoding.Decode(utf8, out var isGarbled);
-        // If lines end with CR alone, the first comment would otherwise swallow the whole file.
+        // Convert CR-only line endings, or the first comment would swallow the whole file.
         if (!text.Contains('\n', StringComparison.Ordinal)) text = text.Replace('\r', '\n');
         return new SourceFile(name, text) { IsGarbled = isGarbled };
     }

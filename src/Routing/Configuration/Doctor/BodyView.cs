@@ -23,7 +23,7 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
     /// <summary>The location of the block's name and label.</summary>
     public SourcePlace Header => syntax.HeaderPlace;
 
-    /// <summary>Null unless the block opens a port.</summary>
+    /// <summary>The arguments that set the block's listen address; null unless the block opens a port.</summary>
     public ListenerArguments? Listener => (options as IListenerOptions)?.Listener;
 
     /// <summary>The nested blocks, in file order.</summary>

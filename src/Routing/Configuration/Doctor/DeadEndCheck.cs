@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Components that nothing feeds, or that feed nothing.</summary>
+/// <summary>Finds components that receive no data, or whose output goes nowhere.</summary>
 internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
 {
     public const string Code = "dead-end";

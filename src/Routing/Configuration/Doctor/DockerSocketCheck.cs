@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Docker engines that this user cannot reach over their socket.</summary>
+/// <summary>Finds Docker engines whose socket this user cannot reach.</summary>
 internal sealed class DockerSocketCheck(IHostInspection host) : IConfigurationCheck
 {
     private const string UnixScheme = "unix://";

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Lines that are sent to the same place twice.</summary>
+/// <summary>Finds endpoints that would send the same lines to the same URL and tenant twice.</summary>
 internal sealed class DuplicateEndpointCheck : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)

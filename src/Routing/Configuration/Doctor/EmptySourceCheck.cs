@@ -24,9 +24,9 @@ internal sealed class EmptySourceCheck : IConfigurationCheck
         foreach (var (list, message, remedy) in Lists)
         {
             if (component.Body.AttributeOf(list)?.Value is not ArraySyntax { Elements.Count: 0 }) continue;
-            // The host checks read the results of probes, which run only when they are scraped.
+            // Allow a source that scrapes blackbox probes: that runs them, and host checks read their results.
             if (list == "forward_to" && ListUsersOfProbes(configuration).Contains(component)) continue;
-            // The source of Kubernetes events may run only for its workload watcher.
+            // Allow a source of Kubernetes events with a workloads block: it may run only to watch workloads.
             if (list == "forward_to" && component.Body.Blocks.Any(block => block.Name == "workloads")) continue;
             var isOfSamples = component.Name.StartsWith("prometheus.", StringComparison.Ordinal) && remedy == Receivers;
             findings.Add(DeadEndCheck.Code, component.Body.PlaceOf(list), message,

@@ -12,7 +12,8 @@ internal sealed class Findings(IReadOnlySet<SourceFile> written, DiagnosticBag d
     /// <param name="place">The offending characters.</param>
     /// <param name="cause">What is wrong.</param>
     /// <param name="remedy">What to do about it.</param>
-    /// <param name="promtailRemedy">The same for a Promtail file, if the remedy uses Alloy syntax.</param>
+    /// <param name="promtailRemedy">The remedy for a Promtail file, if <paramref name="remedy"/> uses Alloy
+    /// syntax.</param>
     public void Add(string code, SourcePlace place, string cause, string remedy, string? promtailRemedy = null)
     {
         // A mistake in a declaration is found once for each use, but is reported only once.

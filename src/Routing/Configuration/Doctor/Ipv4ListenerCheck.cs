@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Listeners on 0.0.0.0 of a dual-stack host. Alloy and Promtail accept IPv6 on that address; Weir does
+/// <summary>Finds listeners on 0.0.0.0 of a dual-stack host. Alloy and Promtail accept IPv6 on that address; Weir does
 /// not.</summary>
 internal sealed class Ipv4ListenerCheck(IHostInspection host) : IConfigurationCheck
 {

@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Journals that this user may not read.</summary>
+/// <summary>Finds journals that this user may not read.</summary>
 internal sealed class JournalAccessCheck(IHostInspection host) : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)

@@ -12,8 +12,8 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
     private const string Code = "label-cardinality";
     private const string DiscoveryRelabel = "discovery.relabel";
 
-    /// <summary>Has values like <c>containerd://0f3a…</c>. The part before the identifier has low
-    /// cardinality.</summary>
+    /// <summary>A label with values like <c>containerd://0f3a…</c>. Rules that take only the part before <c>://</c> are
+    /// harmless.</summary>
     private const string PodContainer = "__meta_kubernetes_pod_container_id";
 
     private static readonly string[] SettingActions = ["replace", "lowercase", "uppercase"];
@@ -77,13 +77,14 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         {
             var source = string.IsNullOrEmpty(given) ? label : given;
             var place = body.PlaceOf("values", label);
-            // Only these names are taken for intended constants. Any other may be a label that the lines already have.
+            // Only a severity or a word such as "message" is assumed to be meant as a constant. Any other source may be
+            // a label that the lines already have.
             var isText = source != label && RiskyLabels.IsText(source);
             var isConstant = isText && !extracted.MayHold(source);
             var reason = FindReason(label, source, removed);
             if (!isConstant && reason is null) continue;
 
-            // A diagnostic masks only the text at its place, which is the label's name.
+            // Mask a secret value here: the diagnostic only masks text at its own location, the label's name.
             if (source != label && body.IsHidden("values", label)) source = DisplayUrl.Mask;
             if (!isConstant) ReportLabel(label, source, reason!, place, findings);
             else

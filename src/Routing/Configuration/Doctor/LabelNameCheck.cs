@@ -20,7 +20,8 @@ internal sealed class LabelNameCheck : IConfigurationCheck
         }
     }
 
-    /// <summary>The rules of <c>discovery.relabel</c> can also be for a scrape, whose names may be any text.</summary>
+    /// <summary>Whether a component's rules apply to log lines. Those of <c>discovery.relabel</c> can also be for a
+    /// scrape, whose label names may be any text.</summary>
     private static bool RelabelsLines(ComponentView component) => component.Name == "loki.relabel"
         || (component.Name == "discovery.relabel" && component.UsedBy.Exists(user =>
             user.Name == "local.file_match" || user.Name.StartsWith("loki.", StringComparison.Ordinal)));

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Listeners for pushes that anybody who reaches this host may use.</summary>
+/// <summary>Finds push listeners that anyone who can reach this host may use without authentication.</summary>
 internal sealed class OpenListenerCheck : IConfigurationCheck
 {
     private const string Code = "open-listener";

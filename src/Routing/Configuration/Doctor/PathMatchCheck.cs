@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Targets whose <c>__path__</c> matches no readable file on this host.</summary>
+/// <summary>Finds targets whose <c>__path__</c> matches no readable file on this host.</summary>
 internal sealed class PathMatchCheck(IHostInspection host) : IConfigurationCheck
 {
     private const string PathLabel = "__path__";

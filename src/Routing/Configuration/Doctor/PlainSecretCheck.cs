@@ -6,7 +6,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Credentials that are written into the configuration itself.</summary>
+/// <summary>Finds credentials that are written into the configuration in plain text.</summary>
 internal sealed class PlainSecretCheck : IConfigurationCheck
 {
     public const string Code = "plain-secret";

@@ -27,6 +27,6 @@ internal static class RoleInference
     private static bool Forwards(ComponentView component) =>
         component.Body.Gives("forward_to") || component.Body.Blocks.Any(block => block.Name == "output");
 
-    /// <returns>Such as loki, prometheus or otelcol.</returns>
+    /// <returns>The first part of the component's name, such as loki, prometheus or otelcol.</returns>
     private static string GetFamily(ComponentView component) => component.Name.Split('.')[0];
 }

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Targets that cannot be scraped.</summary>
+/// <summary>Finds scrape targets whose <c>__address__</c> is missing or is a URL.</summary>
 internal sealed class ScrapeCheck : IConfigurationCheck
 {
     private const string Address = "__address__";

@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Finds one endpoint per tenant. An endpoint's tenant is only a default, not a filter, so every tenant's
-/// data is sent to every endpoint, with every password.</summary>
+/// <summary>Finds configurations that use a separate endpoint for each tenant. An endpoint's tenant is only a default,
+/// not a filter, so every tenant's data is sent to every endpoint, with every password.</summary>
 internal sealed class TenantEndpointsCheck : IConfigurationCheck
 {
     private const string TenantLabel = "__tenant_id__";

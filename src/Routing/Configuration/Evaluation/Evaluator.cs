@@ -23,7 +23,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
         UnarySyntax unary => EvaluateUnary(unary),
         BinarySyntax binary => EvaluateBinary(binary),
         ParenthesizedSyntax parenthesized => Evaluate(parenthesized.Inside),
-        _ => UnknownValue.Untyped, // the parser has reported it
+        _ => UnknownValue.Untyped, // a syntax error, which the parser has reported
     };
 
     private Value? Fail(SourcePlace place, string message, string? hint = null)
@@ -137,7 +137,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
         if (function is UnknownValue) return function;
         if (function is not FunctionValue callable)
             return Fail(call.Function.Place, $"expected a function before \"(\", got {function.TypeName}");
-        // An unset variable counts as empty, unless it is the last argument and no other one has a value.
+        // In coalesce, skip unset environment variables, unless the last argument is one and all others are empty.
         if (callable.Name == StandardLibrary.Coalescing && arguments.Count > 0
             && (!IsUnset(arguments[^1])
                 || arguments.Exists(value => !IsUnset(value) && !ValueEquality.IsEmpty(value))))

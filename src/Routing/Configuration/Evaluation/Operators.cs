@@ -92,7 +92,7 @@ internal static class Operators
         _ => null,
     };
 
-    // 64-bit operands: their sums and products fit in 128 bits.
+    // Applies an operator to integers of up to 64 bits. It computes in 128 bits, so that results do not wrap around.
     private static NumberValue? OfWhole(TokenKind kind, Int128 left, Int128 right, ref string problem)
     {
         if (kind == TokenKind.Caret && right < 0 && left == 0) problem = "divide by zero error";

@@ -9,7 +9,7 @@ internal sealed class AlignedText
     private const int TabWidth = 8;
 
     private readonly StringBuilder _text = new();
-    private readonly List<List<Cell>> _lines = [[]]; // the lines since the columns last ended
+    private readonly List<List<Cell>> _lines = [[]]; // the lines whose columns are not aligned yet
     private readonly StringBuilder _cell = new();
     private int _keptTo; // blanks before this index in _cell are never trimmed
 

@@ -9,7 +9,8 @@ namespace Weir.Routing.Configuration.Formatting;
 /// names. Comments and raw strings are kept. Formatting is idempotent.</summary>
 public static class Formatter
 {
-    // A comment after the last argument of a call moves one step per pass, until it follows the call.
+    // The limit on formatting passes. Several can be needed, because a comment after a call's last argument moves one
+    // step per pass.
     private const int PassesMax = 6;
 
     /// <param name="diagnostics">Receives the syntax errors, including those that formatting fixes.</param>

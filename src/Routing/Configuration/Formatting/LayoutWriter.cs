@@ -30,7 +30,7 @@ internal sealed class LayoutWriter(SourceFile source, IReadOnlyList<Token> comme
 
     private readonly AlignedText _text = new();
     private readonly List<Gap> _gaps = [];
-    private int _comments; // written so far
+    private int _comments; // the number of comments written so far
     private int _indent;
     private bool _isLineStart = true;
     private bool _endsWithNumber;

@@ -36,8 +36,8 @@ internal sealed class SyntaxWriter
 
     private bool IsSameLine(int offset, int other) => _source.LineOf(offset) == _source.LineOf(other);
 
-    /// <summary>Sets the source position of a token only if all tokens are placed. Otherwise it follows the previous
-    /// token directly.</summary>
+    /// <summary>Sets the next token's source position if <c>placesAll</c> is set. Otherwise the token is assumed to
+    /// follow the previous one directly.</summary>
     private LayoutWriter Near(int offset) => _placesAll ? _writer.At(offset) : _writer;
 
     private void WriteStatements(IReadOnlyList<StatementSyntax> statements)

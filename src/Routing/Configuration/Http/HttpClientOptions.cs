@@ -64,7 +64,8 @@ public sealed record HttpClientOptions : IValidated
     /// <summary>Whether one of the authentication methods that all components support is configured.</summary>
     public bool IsAuthenticated => WaysToAuthenticate().Any();
 
-    /// <summary>OpenTelemetry's clients send a configured <c>Host</c> header, while Promtail's ignore it.</summary>
+    /// <summary>Whether a configured <c>Host</c> header is sent. OpenTelemetry's clients do that, while Promtail's
+    /// ignore it.</summary>
     internal bool AlwaysSendsHost { get; init; }
 
     /// <inheritdoc/>

@@ -23,11 +23,12 @@ public sealed record ProxyOptions : IValidated
     public IReadOnlyDictionary<string, IReadOnlyList<Secret>> ConnectHeaders { get; init; } =
         new Dictionary<string, IReadOnlyList<Secret>>();
 
-    /// <summary>As in gRPC: every connection, with or without TLS, is a tunnel through <c>HTTPS_PROXY</c>.</summary>
+    /// <summary>Whether the proxy is used as in gRPC: every connection, with or without TLS, is a tunnel through
+    /// <c>HTTPS_PROXY</c>.</summary>
     internal bool IsForGrpc { get; init; }
 
-    /// <summary>As in Go, the password ends at the last <c>@</c> before the path, and <c>socks5h</c> means
-    /// <c>socks5</c>.</summary>
+    /// <summary>Parses a proxy URL. As in Go, the password ends at the last <c>@</c> before the path, and
+    /// <c>socks5h</c> means <c>socks5</c>.</summary>
     /// <returns>Null if the text is not a URL.</returns>
     internal static Uri? ParseUrl(string text)
     {

@@ -26,7 +26,8 @@ internal static class AlloyYaml
     public static Value ParseStrictly(string text, out Dictionary<Value, (YamlGap Gap, long Line)> gaps) =>
         Parse(text, asText: true, gaps = new(ReferenceEqualityComparer.Instance));
 
-    /// <param name="gaps">Null unless the text is read strictly.</param>
+    /// <param name="gaps">Receives the scalars that may not have the intended value. Null unless the text is read
+    /// strictly.</param>
     private static Value Parse(string text, bool asText, Dictionary<Value, (YamlGap Gap, long Line)>? gaps)
     {
         text = PastedYaml.Clean(text);
@@ -99,7 +100,7 @@ internal static class AlloyYaml
         private Value AddGap(Value value, YamlGap gap, ParsingEvent node)
         {
             if (gaps is null || gap == YamlGap.None) return value;
-            if (value is NullValue) value = new NullValue(); // a distinct instance, as a key
+            if (value is NullValue) value = new NullValue(); // gaps is keyed by reference, so use a new instance
             gaps[value] = (gap, node.Start.Line);
             return value;
         }

@@ -72,7 +72,7 @@ public static class StandardLibrary
     {
         SecretValue secret => new StringValue(secret.Reveal()),
         StringValue text => text,
-        NullValue => new StringValue(""), // a key that a Secret does not have
+        NullValue => new StringValue(""), // reading a missing key of a Kubernetes Secret gives null
         var other => throw Arguments.Wrong(0, "secret", other),
     };
 

@@ -24,9 +24,9 @@ internal sealed class YamlAnchors<T>(int depthMax)
     private const int CharactersPerValue = 64;
 
     private readonly Dictionary<AnchorName, (T Value, long Size, int Height)> _anchors = [];
-    private long _size; // in characters
+    private long _size; // the document's expanded size so far, in characters
     private long _expansion;
-    private int _deepest; // within the value that is being read
+    private int _deepest; // the deepest nesting within the value that is being read
 
     public string TooLarge { get; } = $"aliases expand to more than {ExpansionMax} values";
 

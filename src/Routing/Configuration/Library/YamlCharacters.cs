@@ -21,7 +21,8 @@ internal static partial class YamlCharacters
     /// again.</summary>
     private const int RepairsMax = 8;
 
-    /// <summary>Finds the cause of a syntax error, or else the first such character in a key or value.</summary>
+    /// <summary>Finds the tab or invisible character that causes a syntax error, or else the first one in a key or
+    /// value.</summary>
     /// <returns>Null if there is none.</returns>
     public static StrayCharacter? Find(string text)
     {
@@ -83,7 +84,7 @@ internal static partial class YamlCharacters
         }
         catch (InvalidOperationException)
         {
-            return (found, (parsed, Clamp(scanner.CurrentPosition))); // the scanner's way to reject some texts
+            return (found, (parsed, Clamp(scanner.CurrentPosition))); // the scanner throws this for some invalid texts
         }
 
         int Clamp(Mark mark) => (int)Math.Clamp(mark.Index, 0, text.Length);
@@ -110,7 +111,7 @@ internal static partial class YamlCharacters
             var match = TabOrInvisible().Match(text, from);
             if (!match.Success || match.Index >= last) break;
             if (IsRepairedBy(text, match.Index, end)) return match.Index;
-            // A repair of indentation can fail, because it cannot know how many spaces the author meant.
+            // Fall back to the first odd indentation: its test repair can fail, because the intended width is unknown.
             if (indenting < 0 && IsIndentation(text, match.Index)) indenting = match.Index;
             from = GetLineEnd(text, match.Index);
         }
@@ -118,8 +119,8 @@ internal static partial class YamlCharacters
         return indenting;
     }
 
-    /// <summary>Whether the error moves to a later line, or ends, when the rest of this line has plain spaces.
-    /// </summary>
+    /// <summary>Whether the syntax error disappears or moves to a later line when the tabs and invisible characters in
+    /// the rest of this line are replaced.</summary>
     private static bool IsRepairedBy(string text, int offset, int errorEnd)
     {
         var lineEnd = GetLineEnd(text, offset);

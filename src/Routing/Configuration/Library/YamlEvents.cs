@@ -31,8 +31,8 @@ internal static class YamlEvents
         return depth == 0 && IsWellFormed(events) ? events : null;
     }
 
-    /// <summary>For some broken texts, YamlDotNet reports no error, but ends a list as a map or omits a value.
-    /// </summary>
+    /// <summary>Checks that lists and maps end properly. For some broken texts, YamlDotNet reports no error, but ends a
+    /// list as a map or omits a value.</summary>
     private static bool IsWellFormed(List<ParsingEvent> events)
     {
         var open = new Stack<(ParsingEvent Start, int Nodes)>();

@@ -33,7 +33,8 @@ internal static class YamlSecrets
 {
     private const string StandardTags = "tag:yaml.org,2002:";
 
-    /// <summary>Keys of the same map that replace each other: one of them may be empty if another is set.</summary>
+    /// <summary>Groups of credential keys that are alternatives in one map: one may be empty if another is
+    /// set.</summary>
     private static readonly string[][] Credentials =
     [
         ["bearer_token", "bearer_token_file", "basic_auth", "authorization", "oauth2"],
@@ -56,7 +57,7 @@ internal static class YamlSecrets
         return isPlain && scalar.Value is "~" or "null" or "Null" or "NULL" ? YamlGap.Empty : YamlGap.None;
     }
 
-    /// <summary>Also finds damaged text, for a reader that has no diagnostics of its own for it.</summary>
+    /// <summary>Like <see cref="FindGap"/>, but also finds invalid UTF-8 and invisible characters.</summary>
     public static YamlGap FindStrictGap(Scalar scalar) => FindGap(scalar) switch
     {
         YamlGap.None when scalar.Value.Contains('\uFFFD', StringComparison.Ordinal) => YamlGap.Garbled,
@@ -72,7 +73,7 @@ internal static class YamlSecrets
     {
         if (gap == YamlGap.None) return null;
         var choices = Array.Find(Credentials, keys => keys.Contains(key));
-        // Other keys are not quoted: a misplaced comma or colon turns a password into a key.
+        // Name only known credential keys in the message: a misplaced comma or colon turns a password into a key.
         var name = choices is not null ? key : parent == "headers" ? "a header" : "a value";
         const string Quote = "put the value in single quotes";
         return gap switch

@@ -12,7 +12,8 @@ internal static class ComponentKinds
     /// all receivers of OpenTelemetry and Faro, also those that Weir lacks.</summary>
     public static bool IsInput(string name)
     {
-        if (name is "otelcol.receiver.loki" or "otelcol.receiver.prometheus") return false; // bridges within the node
+        // their data is from this node
+        if (name is "otelcol.receiver.loki" or "otelcol.receiver.prometheus") return false;
         return IsSource(name) || name == "faro.receiver"
             || name.StartsWith("otelcol.receiver.", StringComparison.Ordinal);
     }

@@ -72,7 +72,7 @@ public sealed class ConfigurationLoader(
         };
     }
 
-    // Call it in dependency order, so that the blocks that this one refers to are already classified.
+    // Whether the block, or one that it refers to, needs a module that is not known yet. Call it in dependency order.
     private static bool IsAwaiting(ConfiguredBlock block, HashSet<string> awaiting) =>
         (block.IsAwaiting || block.References.Any(awaiting.Contains)) && awaiting.Add(block.Id);
 }

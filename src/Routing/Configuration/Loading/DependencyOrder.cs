@@ -37,7 +37,7 @@ internal static class DependencyOrder
         return sorted;
     }
 
-    // Every block still waiting leads into a cycle; walking along the references finds it.
+    // Reports the cycles. Every block that could not be sorted leads into one, so following its references finds it.
     private static void ReportCycles(
         IReadOnlyList<ConfiguredBlock> blocks,
         Dictionary<string, int> indexes,

@@ -19,7 +19,7 @@ public sealed record ExportReference(string Component, string? Export);
 /// <param name="diagnostics">Receives the errors.</param>
 internal sealed class Evaluation(Func<string, object?> exportsOf, bool isStrict, DiagnosticBag diagnostics)
 {
-    // Limits the stack depth. A real chain of modules that feed each other is at most a tenth of this.
+    // The limit on nested evaluations across modules, which protects the stack. Real chains are a tenth of this.
     private const int ModulesDeep = 200;
 
     // A value is null while it is being evaluated, so finding null means a cycle.

@@ -17,7 +17,7 @@ internal sealed class LoadContext(
     IComponentCatalog catalog, IScope library, Stability least, Func<string, object?> exportsOf, DiagnosticBag found,
     bool skipsUnsupported = false)
 {
-    // Limits exponential growth: a few lines suffice for modules that each instantiate the next one twice.
+    // The limit on module instances. Modules that each instantiate the next one twice would grow exponentially.
     private const int ModulesMax = 10_000;
 
     public const string UnsupportedCode = "unsupported";

@@ -12,7 +12,7 @@ internal static class LoopItems
     // Longer texts are replaced by their hash, because they would make the ids of components unreadable.
     private const int TextMax = 64;
 
-    // 64 bits; should two items share a hash, they are numbered as equal ones are.
+    // The length of an item's hash. Items whose hashes collide are numbered like equal items.
     private const int HashBytes = 8;
 
     /// <summary>Returns each item with its id, such as <c>foreach_web_1</c>. The number distinguishes equal

@@ -98,7 +98,7 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
             : exports.Keys.Select(name => KeyValuePair.Create(name, evaluation.Export(made, name)))), used);
     }
 
-    // The longest matching id wins.
+    // Returns the longest prefix of the path that is a component's id; null if there is none.
     private string? FindId(IReadOnlyList<string> path)
     {
         for (var parts = Math.Min(path.Count, IdPartsMax); parts > 0; parts--)
@@ -117,7 +117,7 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
         return at?.Definition.Kind == ModuleKind.Declaration ? at.Definition : null;
     }
 
-    // Such as loki or discovery. A path with another first name is more likely a mistyped function or constant.
+    // Whether a name is the first part of a component's name, such as loki or discovery.
     private bool IsComponentNamespace(string name)
     {
         var start = name + ".";

@@ -68,7 +68,7 @@ internal sealed class ModuleWalk(LoadContext load)
         if (module.Namespace(name) is { } imported) Walk(imported);
     }
 
-    // Until the server has answered, the rest of the configuration runs without the served part.
+    // Walks the configuration that a server has sent, if there is one yet. Until then, the rest runs without it.
     private void WalkServed(string id)
     {
         if (load.ReadBy<ServedConfiguration>(id) is not { } served) return;

@@ -46,7 +46,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
     // The same limit as for modules. A module that imports itself is rejected when it is instantiated.
     private const int DepthMax = Module.DepthMax;
 
-    // An upper bound on the parts of an id: three for Alloy's longest name, one more in a module, and the label.
+    // An upper bound on the dot-separated parts of a block's id, including its label.
     private const int PartsMax = 8;
 
     private static readonly string[] Joining = ["array.concat", "concat"];
@@ -209,7 +209,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         {
             if (statement is BlockSyntax { Name: ModuleBlocks.Template } && owner.Name == ModuleBlocks.Foreach)
             {
-                statements.Add(statement); // a scope of its own
+                statements.Add(statement); // a template is its own scope, and is pruned separately
                 continue;
             }
 

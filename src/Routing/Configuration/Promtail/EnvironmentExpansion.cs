@@ -144,7 +144,7 @@ internal sealed class EnvironmentExpansion
         return value();
     }
 
-    // All of :- := :? :+ and = give the default for an empty value, as Promtail's library does.
+    // Reads the default after :- := :? :+ or =. As in Promtail, all of them apply it if the value is empty.
     private string? ReadDefault(string name, int operatorLength, int depth)
     {
         _at += operatorLength;
@@ -204,7 +204,7 @@ internal sealed class EnvironmentExpansion
             if (ReadParameter("}", depth, true) is not { } written) return null;
             replacement = written;
         }
-        // In the worst case, every character of the value is replaced.
+        // Reject a result that could be too long, assuming that every character of the value is replaced.
         if ((long)Value(name).Length * replacement.Length > PromtailYaml.LengthMax) return null;
         return Close(() => EnvironmentFunctions.Replace(Value(name), mode, pattern, replacement));
     }

@@ -164,7 +164,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             endpoint.Set("url", Literal.Text(url));
             if (!url.StartsWith("http://", StringComparison.OrdinalIgnoreCase)
                 && !url.StartsWith("https://", StringComparison.OrdinalIgnoreCase)
-                && !url.StartsWith("${", StringComparison.Ordinal)) // already reported
+                && !url.StartsWith("${", StringComparison.Ordinal)) // an unexpanded variable is already reported
                 diagnostics.Error(section.Find("url")!.Value.Place, "the url does not begin with http:// or https://",
                     "use a URL such as http://loki:3100/loki/api/v1/push");
         }

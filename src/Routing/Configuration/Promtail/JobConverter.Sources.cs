@@ -61,10 +61,11 @@ internal sealed partial class JobConverter
         section.CopyAll(SourceFields.Syslog, source.Add("listener"));
     }
 
-    // Windows events get a separate loki.relabel for their rules, and Cloudflare ignores rules.
+    // Whether the source has no relabel_rules: Windows events use a separate loki.relabel, and Cloudflare ignores
+    // rules.
     private bool TakesNoRules => job.Find("windows_events") is not null || job.Find("cloudflare") is not null;
 
-    // This source accepts no rules, so its entries pass through a loki.relabel that has them.
+    // The Windows events source accepts no relabel rules, so its entries pass through a loki.relabel that has them.
     private void AddWindowsEvents()
     {
         if (job.Sub("windows_events") is not { } section) return;

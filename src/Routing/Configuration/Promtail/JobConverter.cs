@@ -96,7 +96,7 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
         if (targets.Count > 0) _fileTargets.Add(Literal.Lines(targets));
     }
 
-    // Without a selector, every node would get the targets of the whole cluster, though their files are on only one.
+    // Limits pod discovery to this node's pods, unless a selector is set. Other pods' files are not on this node.
     private static void AddNodeSelector(Section section, AlloyBlock discovery)
     {
         if (section.Find("selectors") is not null) return;
@@ -154,7 +154,7 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
         if (rules.Any(rule => rule.Text("target_label") == HostLabel) && _fileTargets.Count > 0) AddHostRule(component);
     }
 
-    // Promtail reads no target whose __host__ is another host.
+    // Adds a rule that drops the targets whose __host__ label names another host, as Promtail does.
     private static void AddHostRule(AlloyBlock rules)
     {
         var rule = rules.Add("rule");

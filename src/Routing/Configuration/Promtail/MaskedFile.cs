@@ -45,7 +45,7 @@ internal static class MaskedFile
     {
         var place = scalar.Place;
         var shown = place.Source.Redacted.Show(place.Offset, place.Length, Mask);
-        // A file that only parses after expansion has the values of its variables in the tree.
+        // Use the parsed value only if it has no secret or variable: the tree may contain expanded variables.
         if (place.Text.SequenceEqual(shown) && !shown.Contains("${", StringComparison.Ordinal))
             return scalar.IsPlain ? scalar.Text : Literal.Text(scalar.Text);
         var isPartial = !shown.Contains('\n') && shown.Trim('"', '\'') != Mask;

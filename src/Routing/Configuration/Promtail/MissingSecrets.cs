@@ -7,7 +7,8 @@ namespace Weir.Routing.Configuration.Promtail;
 /// them and sends no secret.</summary>
 internal static class MissingSecrets
 {
-    /// <summary>Below these, keys are the operator's own names, and an empty value is common.</summary>
+    /// <summary>Sections that are not checked, because their keys are user-defined names, and empty values are common
+    /// there.</summary>
     private static readonly HashSet<string> Exempt = ["pipeline_stages", "labels", "external_labels"];
 
     /// <param name="parent">The key whose value <paramref name="node"/> is.</param>

@@ -24,13 +24,15 @@ public sealed record PromtailConversion(
     {
         var located = new DiagnosticBag();
         located.AddRange(findings.Select(finding => Origins.Find(finding.Place) is { } place
-            // Copying the message redacts it by the converted text, which has the values of variables.
+            // Message is copied on purpose: reading it masks the secrets of the converted text, including expanded
+            // variables.
             ? finding with { Place = place, Message = finding.Message, Hint = finding.PromtailHint ?? finding.Hint }
             : finding).Distinct().Where(finding => !IsAboutSuppliedSecret(finding)));
         return located.Sorted();
     }
 
-    /// <summary>The converted text has the values of variables, so it shows more credentials than the file.</summary>
+    /// <summary>Whether a plain-text credential warning is about a value that came from a variable, and so is not in
+    /// the Promtail file.</summary>
     private static bool IsAboutSuppliedSecret(Diagnostic finding) =>
         finding.Code == PlainSecretCheck.Code && !WrittenSecrets.IsInFile(finding.Place.Text.ToString());
 }

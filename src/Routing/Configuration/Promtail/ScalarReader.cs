@@ -9,10 +9,10 @@ namespace Weir.Routing.Configuration.Promtail;
 /// <summary>Parses YAML scalars according to the type of their field.</summary>
 internal static partial class ScalarReader
 {
-    // 21 octal digits are 63 bits.
+    // Octal numbers must have fewer digits than this, because 21 digits fill the 63 bits of a positive long.
     private const int OctalDigitsMax = 22;
 
-    // 1 ms. A duration without a unit below this many nanoseconds is taken as seconds.
+    // A duration without a unit is read as nanoseconds from this number on (1 ms), and as seconds below it.
     private const long NanosecondsMin = 1_000_000;
 
     /// <summary>Parses a scalar, and converts it to an Alloy expression.</summary>

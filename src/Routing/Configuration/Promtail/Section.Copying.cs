@@ -181,7 +181,7 @@ internal sealed partial class Section
         if (TextsOf(node, field) is not { } texts) return null;
         var number = new Field(field, FieldKind.Number);
         var expressions = new List<string>();
-        // These are the bounds of buckets, and every histogram has the infinite one.
+        // Skip infinity: the numbers are histogram bucket bounds, and the +Inf bucket is implicit.
         foreach (var text in texts.Where(text => text.TrimStart('+') is not (".inf" or ".Inf" or ".INF")))
         {
             if (ScalarReader.TryRead(number, text, out var expression, out _, out _)) expressions.Add(expression);
@@ -218,7 +218,8 @@ internal sealed partial class Section
         if (fields.Count > 0) block.Set("http_header_files", Literal.Map(fields));
     }
 
-    /// <summary>Prometheus groups the values of a header by their origin.</summary>
+    /// <summary>Returns a header's values as one list. Promtail's YAML may group them under <c>values</c>,
+    /// <c>secrets</c> and <c>files</c>; files are read separately.</summary>
     private IReadOnlyList<string>? ReadHeader(YamlNode node, string field, FieldKind kind)
     {
         if (node is not YamlMap origins) return TextsOf(node, field);

@@ -103,7 +103,7 @@ internal sealed partial class Section(
         {
             if (_known.Exists(field => string.Equals(field, entry.Key.Text, Comparison))) continue;
             if (diagnostics.Items.Count > PromtailConverter.DiagnosticsMax) return; // no more would be shown
-            // After a known field, the rest is its value, perhaps a password.
+            // If the key begins with a known field, hide the rest: it is a value, perhaps a password.
             var key = entry.Key.Text.Split(':', ' ') is [var first, _, ..] && _known.Contains(first)
                 ? $"{first}…" : entry.Key.Text;
             var hint = key != entry.Key.Text ? "put a colon and a space before the value"

@@ -185,7 +185,7 @@ internal static class StageConverter
         block.Set("values", Literal.Map([.. sources]));
     }
 
-    // In Promtail an extracted value wins over a label, which then stays.
+    // Keeps a label that differs from the extracted value of the same name, as Promtail does.
     private static void ConvertMetadata(Section section, AlloyBlock block)
     {
         ConvertNames(section, block);

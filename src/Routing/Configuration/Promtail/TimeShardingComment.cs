@@ -3,8 +3,8 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Configuration.Promtail;
 
-/// <summary>Sets <c>time_sharding</c> for all clients. It is a comment because Promtail rejects unknown fields, and
-/// must still accept the file after <c>weir giveback</c>.</summary>
+/// <summary>Reads the comment that sets <c>time_sharding</c> for all clients. It is a comment because Promtail rejects
+/// unknown fields, and must still accept the file after <c>weir giveback</c>.</summary>
 internal static partial class TimeShardingComment
 {
     public const string Hint = "write the comment line \"# weir: time_sharding: true\", which Promtail ignores";

@@ -11,7 +11,7 @@ internal static partial class UnexpandedVariables
     private const string Hint =
         "Promtail expands variables with -config.expand-env=true, Weir with --config.expand-env";
 
-    // In these sections, $ has its own meaning.
+    // Sections that are not checked, because $ has its own meaning in their regular expressions and templates.
     private static readonly HashSet<string> Exempt = ["relabel_configs", "pipeline_stages"];
 
     /// <returns>The location of a client's URL that contains a variable; null if there is none.</returns>

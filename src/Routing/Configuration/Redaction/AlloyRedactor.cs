@@ -9,7 +9,8 @@ namespace Weir.Routing.Configuration.Redaction;
 /// comments and broken lines.</summary>
 internal sealed class AlloyRedactor
 {
-    /// <summary>Each pass follows values through one more module. After the last, all arguments are hidden.</summary>
+    /// <summary>The maximum number of passes that follow values through modules, one module per pass. If that is not
+    /// enough, all module arguments are hidden.</summary>
     private const int PassesMax = 16;
 
     private readonly MarkedText _text;
@@ -25,7 +26,7 @@ internal sealed class AlloyRedactor
         _text = text;
         _schema = schema;
         _nesting = nesting;
-        // A source file drops a byte order mark, which would move all offsets.
+        // Replace byte order marks, because SourceFile would drop a leading one and so shift all offsets.
         _tree = Parser.Parse(new SourceFile("", text.Text.Replace('\uFEFF', ' ')));
         _flows = new ValueFlows(_tree.Body);
         _lines = new ParsedLines(_tree);
@@ -56,7 +57,7 @@ internal sealed class AlloyRedactor
 
     private void MarkValues(MarkedText text)
     {
-        // Documents in strings take no part in flows, so only the last pass reads them.
+        // Parse documents embedded in strings only in the final pass: they do not affect the use of variables.
         var strings = new AlloyStrings(text, ReferenceEquals(text, _text) ? _nesting : null);
         foreach (var (attribute, scope, module, variable) in _assignments)
         {

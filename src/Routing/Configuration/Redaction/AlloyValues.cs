@@ -51,7 +51,7 @@ internal sealed partial class AlloyValues(
                 if (access.Target is LiteralSyntax && !scope.IsReadable) strings.Hide(access.Place);
                 break;
             case BinarySyntax or UnarySyntax when !scope.IsReadable:
-                // Any operator other than + is probably punctuation in an unquoted password.
+                // Hide an expression with any operator but +: it is probably an unquoted password with punctuation.
                 if (value is not BinarySyntax { Operator: TokenKind.Plus }) strings.Hide(value.Place);
                 foreach (var operand in value.Children) Mark(operand, Hidden);
                 break;
@@ -118,7 +118,7 @@ internal sealed partial class AlloyValues(
         if (name == "env" && call.Arguments is [IdentifierSyntax bare] && VariableName().IsMatch($"\"{bare.Name}\"")
             && !flows.IsReference([bare.Name]))
         {
-            Mark(bare, Plain); // only the quotes are missing
+            Mark(bare, Plain); // show the name: it only lacks its quotes
             return;
         }
 

@@ -45,7 +45,7 @@ internal sealed partial class DisplaySchema
         schema.AddRecord("", ModuleBlocks.Foreach, typeof(ForeachOptions));
         foreach (var name in (string[])[ModuleBlocks.Declare, ModuleBlocks.Argument, ModuleBlocks.Foreach])
             schema.Add("", name, OptionKind.Block);
-        // The kind of these values depends on their use, and an export can be used in another file.
+        // These values may be secrets, depending on where they are used, so they are hidden by default.
         schema.Add(ModuleBlocks.Argument, "default", OptionKind.Unknown);
         schema.Add(ModuleBlocks.Foreach, "collection", OptionKind.Unknown);
         schema.Add("", ModuleBlocks.Export, OptionKind.Unknown);
@@ -65,7 +65,7 @@ internal sealed partial class DisplaySchema
     /// <summary>Adds a block with all its options and nested blocks.</summary>
     public OptionKind AddRecord(string parent, string name, Type record)
     {
-        // A stage can contain itself.
+        // Visit each record only once, because a stage can contain itself.
         if (_records.TryAdd((name, record), OptionKind.Open))
         {
             var schema = RecordSchema.Of(record);
@@ -104,7 +104,7 @@ internal sealed partial class DisplaySchema
 
     private OptionKind Classify(Scope parent, string name, bool isNested)
     {
-        // Unknown and custom components use this name for their receivers too.
+        // Show forward_to even in unknown and custom components, where it also lists receivers.
         if (parent.Kind == OptionKind.Unknown && name == "forward_to") return OptionKind.Plain;
         var entry = OptionKinds.ClassifyEntry(parent.Kind, name);
         if (parent.IsSensitive || entry != parent.Kind) return entry;
@@ -139,7 +139,8 @@ internal sealed partial class DisplaySchema
     [GeneratedRegex(@"^(?:x|[A-Z]\w*)-[\w-]+$")]
     private static partial Regex HeaderName();
 
-    // No name has 32 letters in a row, but a line of a private key has.
+    // Matches a key that is safe to show. It excludes 32 letters or digits in a row, as in a private key, and a
+    // secret's name that runs into its value.
     [GeneratedRegex(@"^(?!.*[A-Za-z0-9/]{32})(?!.*(?:password|_token|_secret|credentials)[^\W_]{5})[\w./\[\]-]+\z")]
     private static partial Regex Key();
 }

@@ -43,7 +43,7 @@ internal sealed class ParsedLines(SyntaxTree tree)
             else if (hasText && !_parsed[token.Offset]) broken.UnionWith(Enumerable.Range(first, last - first + 1));
             else if (_readableStrings.Contains(token.Offset))
             {
-                // A string whose backtick is missing contains the statements that follow it.
+                // Treat a multi-line string's later lines as unparsed: with a missing backtick, they are statements.
                 if (hasErrors) _scopes.AsSpan((first + 1)..(last + 1)).Fill(_scopes[first]);
                 broken.UnionWith(Enumerable.Range(first + 1, last - first));
             }

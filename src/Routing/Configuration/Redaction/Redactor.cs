@@ -11,7 +11,7 @@ internal static class Redactor
     /// <summary>A text that is embedded in more strings than this is hidden completely.</summary>
     private const int NestingMax = 4;
 
-    // A node that never shows its configuration never builds the schemas.
+    // Lazy, so that a node that never shows its configuration never builds the schemas.
     private static Lazy<DisplaySchema> _alloy = new(() => DisplaySchema.ForAlloy(typeof(Redactor).Assembly));
     private static Lazy<DisplaySchema> _yaml = new(YamlSchema.Create);
 

@@ -11,7 +11,7 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
 {
     private const string Structure = " \t\u00A0=:,{}[]\"'`“”‘’";
 
-    /// <summary>The rest of a line with more names is hidden, which bounds the work for one line.</summary>
+    /// <summary>The maximum number of option names examined in one line. The rest of the line is hidden.</summary>
     private const int NamesMax = 200;
 
     private readonly Stack<OpenBlock> _open = new();
@@ -39,7 +39,7 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
 
         var scope = _open.TryPeek(out var block) ? block.Scope : outer;
         var reading = Read(line, indent, scope);
-        // Below a complete URL, a single word is not a host.
+        // If this line has its URL, the lines below do not continue it, so hide them like unknown values.
         var hasUrl = reading.Inner.Kind == OptionKind.Url && !ValueBelow().IsMatch(line, reading.Readable);
         OpenBlocks(line, indent, hasUrl ? new Scope("", OptionKind.Unknown) : reading.Inner);
         if (tryParse?.Invoke(scope) == true) return;
@@ -195,7 +195,7 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
     [GeneratedRegex("""\G["']?(?:[\w.-]+["']?\s*(?:=|(?:"\w*"\s*)?\{)|\w+-[\w-]+["']?:|[a-z_]+: +(?!http)\S+$)""")]
     private static partial Regex Setting();
 
-    /// <summary>A key in Base64 or hexadecimal digits. A path has no long segment with a digit.</summary>
+    /// <summary>Matches a long run of Base64 or hexadecimal digits, which may be a key, but not a file path.</summary>
     [GeneratedRegex(@"(?<![A-Za-z0-9+/=.-])(?=[A-Za-z+/=]*\d)(?!/[a-z]+/)[A-Za-z0-9+/=]{32,}")]
     private static partial Regex Encoded();
 

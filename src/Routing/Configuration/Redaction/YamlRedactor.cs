@@ -11,7 +11,7 @@ namespace Weir.Routing.Configuration.Redaction;
 /// broken text is parsed one line at a time.</summary>
 internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema)
 {
-    // ${NAME} is expanded before Promtail's file is parsed, and is not valid everywhere before that.
+    // The text to parse, with each ${NAME} replaced by underscores, because it is not valid YAML in every position.
     private readonly string _yaml = PastedYaml.Clean(
         Variable().Replace(text.Text, match => new string('_', match.Length)));
 
@@ -75,7 +75,7 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
                 break;
             case AnchorAlias alias when scope.IsSensitive:
                 if (scope.Kind > _aliases.GetValueOrDefault(alias.Value).Kind) _aliases[alias.Value] = scope;
-                // Without an anchor, it is a password that begins with a star.
+                // Hide an alias that names no anchor: it is probably a password that begins with a star.
                 if (!_anchors.Contains(alias.Value)) text.Hide(Locate(alias.Start), Locate(alias.End));
                 break;
             case SequenceStart:
@@ -157,7 +157,7 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
         {
             var isFirst = line.Start == start;
             if (isFirst && !startsLine && scope.Kind == OptionKind.Open) continue;
-            // "auth:80" in a list is a host.
+            // Show a host and port such as "auth:80", although it looks like a secret's key and value.
             if (isFirst && scope.IsReadable && HostAndPort().IsMatch(_yaml.AsSpan(line.Start..line.End))) continue;
             _inScalars.Mark(line.Start, line.End, isFirst || scope.Kind != OptionKind.Plain ? scope : parent);
         }
@@ -183,12 +183,12 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
             var column = end - _yaml.AsSpan(sign..end).TrimStart("# -").Length - lineStart;
             if (last.End <= lineStart || last.End > sign)
             {
-                // The "# " has moved the commented-out text two columns to the right.
+                // Find the block that the commented-out line belongs to. Its "# " has shifted it by two columns.
                 var block = _keys.FindLastIndex(key => key.IsNested && key.Column < column - 2);
                 _comments.Mark(lineStart, end, block < 0 ? Scope.Root : _keys[block].Scope);
             }
             else if (last.Scope.Kind >= OptionKind.Unknown && (last.IsNested || text.HasHidden(last.End, sign)))
-                text.Hide(sign + 1, end); // the rest of the secret, or an earlier one
+                text.Hide(sign + 1, end); // may be the rest of the secret, or an old one
             else _comments.Mark(sign, end, new Scope("", OptionKind.Plain));
         }
     }

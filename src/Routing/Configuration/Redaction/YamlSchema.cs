@@ -6,7 +6,7 @@ namespace Weir.Routing.Configuration.Redaction;
 /// <summary>The schema of all YAML that Weir reads. A Promtail field has the same kind at any indentation.</summary>
 internal static class YamlSchema
 {
-    // The converter and the other readers ask for these keys by name, so no table of fields has them.
+    // Names of blocks that the readers look up directly, so they are in no table of fields.
     private static readonly string[] Blocks =
     [
         "server", "client", "clients", "scrape_configs", "http_client_config", "authentication", "sasl_config",
@@ -69,7 +69,8 @@ internal static class YamlSchema
         foreach (var field in fields)
         {
             var kind = field.Fields.Count > 0 ? AddSection(schema, field.Name, field.Fields) : Classify(field);
-            // Consul's server is an address, and Promtail's own is a block.
+            // A name that is also a known block applies only in this section: Consul's "server" is an address, but
+            // Promtail's top-level "server" is a block.
             schema.Add(Blocks.Contains(field.Name) ? name : DisplaySchema.Any, field.Name, kind);
             if (kind > OptionKind.Plain) section = OptionKind.Block;
         }

@@ -56,7 +56,7 @@ public sealed class Lexer
 
     private char Peek(int ahead) => _at + ahead < _text.Length ? _text[_at + ahead] : '\0';
 
-    // In "a.5", ".5" must not be read as a number: the parser's message about the dot is more helpful.
+    // Whether an operand ends right here. In "a.5", reading ".5" as a number would give a less helpful error.
     private bool BehindOperand() => _endsStatement && _tokens.Count > 0 && _tokens[^1].End == _at;
 
     private void Terminate()

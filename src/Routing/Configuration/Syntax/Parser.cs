@@ -23,7 +23,7 @@ public sealed class Parser : ExpressionParser
             return new SyntaxTree(source, nothing, [new Token(TokenKind.EndOfFile, 0, 0)], found.Items);
         }
         var tokens = Lexer.Scan(source, found);
-        var passed = 0; // the offsets arrive in ascending order
+        var passed = 0; // index of the current token; offsets arrive in ascending order
         source.ReportDamage(found, offset =>
         {
             while (tokens[passed].End <= offset && passed < tokens.Count - 1) passed++;

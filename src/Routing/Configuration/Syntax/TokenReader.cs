@@ -67,7 +67,7 @@ public abstract class TokenReader
             Diagnostics.Warning(place, $"missing ',' in {list}", $"{hint}; weir fmt -w adds it", "missing-comma");
     }
 
-    // An illegal token has been reported by the lexer already, with a better message.
+    // Reports an unexpected token, unless it is illegal: the lexer has reported those with a better message.
     private protected void Unexpected(string expected, string? hint = null)
     {
         if (Current.Kind != TokenKind.Illegal)

@@ -49,7 +49,7 @@ public sealed class NumberValue : Value
             number = Of(whole);
             return true;
         }
-        if (!char.IsAsciiDigit(text[^1]) && text[^1] != '.') return false; // "Infinity", "NaN"
+        if (!char.IsAsciiDigit(text[^1]) && text[^1] != '.') return false; // rejects "Infinity" and "NaN"
         if (!double.TryParse(text, floatStyle, CultureInfo.InvariantCulture, out var value)) return false;
         number = new NumberValue(value);
         return double.IsFinite(value);
