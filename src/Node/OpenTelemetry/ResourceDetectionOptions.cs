@@ -74,7 +74,8 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
         }
     }
 
-    /// <summary>Reads <c>a=b,c=d</c>; values may be escaped as in URLs.</summary>
+    /// <summary>Parses the value of <c>OTEL_RESOURCE_ATTRIBUTES</c>, such as <c>a=b,c=d</c>. Values may be
+    /// percent-encoded.</summary>
     internal static IEnumerable<(string, string)> Read(string? text)
     {
         foreach (var pair in (text ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries))

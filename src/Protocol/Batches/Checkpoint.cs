@@ -6,7 +6,7 @@ namespace Weir.Protocol.Batches;
 /// journal).</summary>
 public readonly record struct SourceKey(string Component, string Key)
 {
-    // Computed once, because a batch looks its key up six times on the way to the spool.
+    // The hashes are cached, because each batch looks up its source key several times on the way to the spool.
     private readonly int _componentHash = Hash(Component), _keyHash = Hash(Key);
 
     public string Component { get; init => (field, _componentHash) = (value, Hash(value)); } = Component;
@@ -102,16 +102,16 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// lines over from the previous file, whose lines have lower values.</summary>
     public long ResumeBase { get; set; }
 
-    /// <summary>The checkpoint of the previous file, while stages hold lines of that file. It is held back, completed
-    /// and abandoned together with this checkpoint.</summary>
+    /// <summary>The checkpoint of the file before a rotation, while stages still hold lines of that file. Releasing,
+    /// abandoning or holding back this checkpoint also applies to the earlier one.</summary>
     public Checkpoint? Earlier { get; set; }
 
     /// <summary>Whether the position was moved back, because a stage holds lines from before the end of the
     /// batch.</summary>
     public bool IsHeldBack => Volatile.Read(ref _offset) < position.Offset;
 
-    /// <summary>The store for lines that stages hold. Null if the source reads such lines again after a restart: see
-    /// <see cref="HeldBackTo"/>.</summary>
+    /// <summary>Stores the lines that stages hold, such as an unfinished multiline entry. Null if the source reads such
+    /// lines again after a restart: see <see cref="HeldBackTo"/>.</summary>
     internal IHeldLines? HeldLines { get; set; }
 
     /// <summary>Whether committing this checkpoint stores or erases held lines.</summary>
@@ -170,9 +170,9 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
 
     /// <summary>Moves the position back to <paramref name="offset"/>, because a stage keeps the lines from there
     /// on.</summary>
-    /// <remarks>Each stage calls it once, from the loop of the source. The lowest offset wins. The checkpoint of a
-    /// later batch replaces this one; without a later batch, <see cref="NextReleased"/> does. A source whose offsets
-    /// start again (another file) sets <see cref="Earlier"/>, or first has all kept lines released.</remarks>
+    /// <remarks>Each stage calls this once, from the source's loop, and the lowest offset wins. The position advances
+    /// again with a later batch or with <see cref="NextReleased"/>. A source that switches to another file must set
+    /// <see cref="Earlier"/>, or first make the stages release their lines.</remarks>
     /// <returns>This checkpoint.</returns>
     public Checkpoint HeldBackTo(long offset)
     {
@@ -185,12 +185,12 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
 
     /// <summary>Creates the next checkpoint, for a stage that releases some lines and keeps others. Its position is
     /// not after this one.</summary>
-    /// <remarks>Only the loop of the source calls it.</remarks>
+    /// <remarks>Must be called from the source's read loop.</remarks>
     public Checkpoint NextHeld() => Next(Position, Earlier is { IsHeldBack: true } ? Earlier.NextHeld() : null);
 
     /// <summary>Creates the next checkpoint, for a stage that releases all its lines. Its position is the end of this
     /// one, unless another stage still keeps lines.</summary>
-    /// <remarks>Only the loop of the source calls it.</remarks>
+    /// <remarks>Must be called from the source's read loop.</remarks>
     public Checkpoint NextReleased() =>
         Next(--_keepers == 0 ? position : Position, Earlier is { IsHeldBack: true } ? Earlier.NextReleased() : null);
 
@@ -199,13 +199,15 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <returns>This checkpoint.</returns>
     internal Checkpoint HoldBackRest(ReadOnlySpan<Entry> rest)
     {
-        // Always before the end, because the context covers the whole batch.
+        // Start one unit before the batch's end offset, so that the first part is not taken for the whole batch, which
+        // the position's context describes.
         var resume = Math.Max(0, ResumeBase + position.Offset - 1);
         foreach (ref readonly var entry in rest) resume = Math.Min(resume, entry.Resume);
         return HeldBackTo(resume);
     }
 
-    /// <summary>Creates the checkpoint for the rest of its batch. Only the loop of the source calls it.</summary>
+    /// <summary>Creates the checkpoint for the remaining part of a split batch. Must be called from the source's read
+    /// loop.</summary>
     internal Checkpoint NextPart() => Next(position, Earlier is { IsHeldBack: true } ? Earlier.NextPart() : null);
 
     private Checkpoint Next(SourcePosition next, Checkpoint? earlier)

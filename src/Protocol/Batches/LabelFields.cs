@@ -3,7 +3,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Batches;
 
-/// <summary>Labels, and the fields that were written for them.</summary>
+/// <summary>The labels of a series together with their protobuf encoding, so that the next series can copy the labels
+/// that it shares.</summary>
 internal readonly ref struct WrittenLabels(ReadOnlySpan<Label> labels, ReadOnlySpan<byte> fields)
 {
     public ReadOnlySpan<Label> Labels { get; } = labels;
@@ -38,7 +39,7 @@ internal static class LabelFields
     {
         var written = 0;
         var earlier = previous.Fields;
-        var same = 0; // bytes at the start of the earlier fields that are still to be copied
+        var same = 0; // the length of the unchanged labels at the start of `earlier`, which are yet to be copied
         for (var i = 0; i < labels.Length; i++)
         {
             var (name, value) = labels[i];

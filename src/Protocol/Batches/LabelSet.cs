@@ -16,7 +16,7 @@ public sealed class LabelSet : IEquatable<LabelSet>
     public const string HiddenPrefix = "__";
 
     [ThreadStatic]
-    // reused, because a label with many values means many streams to render
+    // a reused buffer for rendering labels, because a high-cardinality label creates many streams
     private static ArrayBufferWriter<byte>? _text;
 
     private readonly Label[] _labels;
@@ -82,8 +82,8 @@ public sealed class LabelSet : IEquatable<LabelSet>
 
     public override int GetHashCode() => (int)Hash;
 
-    /// <summary>The text of <see cref="Stream"/>, but with invalid names in quotes. Positions are stored under it.
-    /// </summary>
+    /// <summary>The text of <see cref="Stream"/>, but with invalid label names in quotes. This text is part of the keys
+    /// of stored read positions.</summary>
     public override string ToString() => Encoding.UTF8.GetString(
         Array.TrueForAll(_labels, label => LabelText.IsName(label.Name)) ? Stream : RenderStream(quotesNames: true));
 

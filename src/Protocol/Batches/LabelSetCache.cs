@@ -10,7 +10,8 @@ internal sealed class LabelSetCache<T>(int countMax) where T : class
     private const int Places = 32;
 
     private readonly Dictionary<LabelSet, T> _all = [];
-    private (LabelSet? Labels, T? Value)[] _recent = new (LabelSet?, T?)[1]; // most sources have one set
+    // starts with one slot, because most sources have one label set
+    private (LabelSet? Labels, T? Value)[] _recent = new (LabelSet?, T?)[1];
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public T? Find(LabelSet labels)

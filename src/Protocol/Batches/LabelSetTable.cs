@@ -16,7 +16,8 @@ public sealed class LabelSetTable<TValue>
 
     public int Count { get; private set; }
 
-    /// <summary>Whether so many series have ended that the user should clear the table.</summary>
+    /// <summary>Whether the staleness markers outnumber half of the table's series, in which case the caller should
+    /// clear the table.</summary>
     internal bool IsMostlyEnded => _ended > Count / 2;
 
     public bool TryGet(LabelSet labels, out TValue? value)
@@ -49,7 +50,7 @@ public sealed class LabelSetTable<TValue>
         Count = _expected = _ended = 0;
     }
 
-    /// <summary>Counts a staleness marker.</summary>
+    /// <summary>Records that a series has ended with a staleness marker. See <see cref="IsMostlyEnded"/>.</summary>
     internal void NoteEnded() => _ended++;
 
     private int Find(LabelSet labels)

@@ -18,7 +18,7 @@ public sealed class LabelSets
     private const int SharedTexts = 2048;
     private const int SharedLengthMax = 64;
 
-    private readonly ConcurrentDictionary<ulong, WeakReference<LabelSet>> _sets = new(); // by their hashes
+    private readonly ConcurrentDictionary<ulong, WeakReference<LabelSet>> _sets = new(); // keyed by LabelSet.Hash
     private readonly string?[] _texts = new string?[SharedTexts];
     private readonly Lock _adding = new();
     private int _count;
@@ -50,8 +50,8 @@ public sealed class LabelSets
 
     public LabelSet Without(LabelSet set, string name) => With(set, name, "");
 
-    /// <summary>Like <see cref="Of(ReadOnlySpan{Label})"/>, for a caller that keeps the set in a table of its own. An
-    /// entry in this table would add half to the size of the set, and displace the sets of log streams.</summary>
+    /// <summary>Creates a label set without interning it, for a caller that keeps the set in its own table. Interning
+    /// would cost 50% more memory per set, and displace the sets of log streams.</summary>
     internal LabelSet CreateUnlisted(ReadOnlySpan<Label> labels)
     {
         var sorted = Normalize(labels);
@@ -76,7 +76,7 @@ public sealed class LabelSets
     /// <summary>A stable sort, so that the last of several values for a name wins.</summary>
     private static void SortByName(Label[] labels)
     {
-        const int InsertedMax = 32; // insertion allocates nothing, but takes quadratic time
+        const int InsertedMax = 32; // the limit for insertion sort, which allocates nothing but takes quadratic time
         if (labels.Length > InsertedMax)
         {
             labels.OrderBy(label => label.Name, StringComparer.Ordinal).ToArray().CopyTo(labels, 0);
@@ -137,7 +137,7 @@ public sealed class LabelSets
     {
         if (text.Length > SharedLengthMax) return text;
         ref var slot = ref _texts[text.GetHashCode(StringComparison.Ordinal) & (SharedTexts - 1)];
-        var shared = Volatile.Read(ref slot); // another thread may replace it
+        var shared = Volatile.Read(ref slot); // read once, because another thread may replace the string
         return shared == text ? shared : slot = text;
     }
 

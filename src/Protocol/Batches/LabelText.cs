@@ -19,7 +19,8 @@ public static class LabelText
     private static readonly SearchValues<char> Plain = SearchValues.Create(
         [.. Enumerable.Range(' ', '~' - ' ' + 1).Select(unit => (char)unit).Where(unit => unit is not ('"' or '\\'))]);
 
-    // Rune.IsControl knows C0, DEL and C1; these two end a line for some terminals and are escaped by Go as well.
+    // Unicode line and paragraph separators. They are escaped, as in Go, because some terminals treat them as line
+    // breaks.
     private const int LineSeparator = 0x2028;
     private const int ParagraphSeparator = 0x2029;
 

@@ -19,7 +19,8 @@ internal sealed class LineJsonEncoder : JavaScriptEncoder
     public override bool WillEncode(int unicodeScalar) =>
         unicodeScalar is < ' ' or '"' or '\\' or (>= 0x7F and <= 0x9F) or 0x2028 or 0x2029;
 
-    // The relaxed encoder's vectorized search can only stop too early. From there on, WillEncode decides.
+    // The relaxed encoder escapes more characters than this one, so its vectorized search misses none. WillEncode then
+    // decides about each remaining character.
     public override int FindFirstCharacterToEncodeUtf8(ReadOnlySpan<byte> utf8Text) =>
         Relaxed.FindFirstCharacterToEncodeUtf8(utf8Text);
 
@@ -30,7 +31,8 @@ internal sealed class LineJsonEncoder : JavaScriptEncoder
         int unicodeScalar, char* buffer, int bufferLength, out int numberOfCharactersWritten) =>
         Relaxed.TryEncodeUnicodeScalar(unicodeScalar, buffer, bufferLength, out numberOfCharactersWritten);
 
-    // Both encoders give the same result for ASCII, and the base class makes a virtual call for each character.
+    // For speed, ASCII text goes to the relaxed encoder, which gives the same result. The base class makes a virtual
+    // call for each character.
     public override OperationStatus EncodeUtf8(
         ReadOnlySpan<byte> utf8Source, Span<byte> utf8Destination, out int bytesConsumed, out int bytesWritten,
         bool isFinalBlock = true) => Ascii.IsValid(utf8Source)

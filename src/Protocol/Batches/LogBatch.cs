@@ -87,7 +87,7 @@ public sealed class LogBatch : IBatch<LogBatch>
         return _bytes.AsMemory(_used);
     }
 
-    /// <returns>The offset of the kept bytes.</returns>
+    /// <returns>The arena offset of the first of these bytes.</returns>
     public int Advance(int bytes)
     {
         Debug.Assert(bytes <= _bytes.Length - _used, "more than was reserved");
@@ -102,7 +102,8 @@ public sealed class LogBatch : IBatch<LogBatch>
     {
         if (_bytes.Length - _used < bytes.Length)
         {
-            var before = Grow(bytes.Length); // kept until the copy is done: the bytes may lie in it
+            // the old arena is returned only after the copy, because `bytes` may point into it
+            var before = Grow(bytes.Length);
             bytes.CopyTo(_bytes.AsSpan(_used));
             ArrayPool<byte>.Shared.Return(before);
         }
@@ -150,7 +151,7 @@ public sealed class LogBatch : IBatch<LogBatch>
             _count = live.Length;
         }
 
-        // Arrays in the pool must not keep label sets alive.
+        // Clear the dropped entries, so that the pooled array does not keep their label sets alive.
         if (live.Length < _count) _entries.AsSpan(live.Length, _count - live.Length).Clear();
         _count = live.Length;
     }

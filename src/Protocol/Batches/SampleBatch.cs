@@ -52,7 +52,8 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     /// <inheritdoc/>
     public string Arrival { get; set; } = LedgerOutcome.Read;
 
-    /// <summary>Set for a scrape while <c>series_guard</c> has not yet seen every target of the node.</summary>
+    /// <summary>The part of its scrape that this batch covers. Set only after startup, until <c>series_guard</c> has
+    /// seen every target of the node.</summary>
     internal ScrapePart? StartupPart { get; set; }
 
     internal ScrapeMark Scrape { get; set; }
@@ -112,7 +113,7 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     public void Keep(ReadOnlySpan<int> live)
     {
         for (var i = 0; i < live.Length; i++) _samples[i] = _samples[live[i]];
-        // The pool must keep no label set alive.
+        // Clear the dropped samples, so that the pooled array does not keep their label sets alive.
         _samples.AsSpan(live.Length, _count - live.Length).Clear();
         _count = live.Length;
     }

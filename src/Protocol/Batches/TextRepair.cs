@@ -7,14 +7,14 @@ namespace Weir.Protocol.Batches;
 /// <summary>Replaces invalid Unicode with U+FFFD, so that one bad character does not cost a whole request.</summary>
 internal static class TextRepair
 {
-    private const int EscapeBytes = 6; // \ud83d
+    private const int EscapeBytes = 6; // the length of a JSON escape such as \ud83d
 
     /// <returns>A valid copy, or null if the text is valid UTF-8.</returns>
     public static byte[]? RepairUtf8(ReadOnlySpan<byte> text) =>
         Utf8.IsValid(text) ? null : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text));
 
-    /// <summary>Also replaces the escape of an unpaired surrogate, which JavaScript writes when it has truncated a
-    /// string inside an emoji.</summary>
+    /// <summary>Replaces invalid UTF-8 in JSON, and also escapes of unpaired surrogates, which JavaScript writes when
+    /// it has truncated a string inside an emoji.</summary>
     /// <returns>A valid copy, or null if nothing needs repair.</returns>
     public static byte[]? RepairJson(ReadOnlySpan<byte> json)
     {

@@ -12,8 +12,8 @@ public static class Crc32C
     private const uint Polynomial = 0x82F63B78;
     private const int StripeWords = 2048;
 
-    /// <summary>x to the power of the number of bits in a stripe. Multiplying a CRC state by this value has the same
-    /// effect as appending a stripe of zeros.</summary>
+    /// <summary>The polynomial x^n, where n is the number of bits in a stripe (a block of <see cref="StripeWords"/>
+    /// words). Multiplying a CRC state by it has the same effect as appending a stripe of zeros.</summary>
     private static readonly uint StripeShift = AppendZeros(1u << 31, StripeWords);
 
     public static uint Of(ReadOnlySpan<byte> bytes) => Append(0, bytes);
@@ -31,12 +31,13 @@ public static class Crc32C
         return ~state;
     }
 
-    /// <summary>Processes three stripes in parallel, because the CRC instruction has a latency of three cycles and a
-    /// new one can start in each cycle.</summary>
+    /// <summary>Processes three consecutive blocks (stripes) of words in parallel, because the CRC instruction has a
+    /// latency of three cycles and a new one can start in each cycle.</summary>
     private static uint AddStripes(uint state, ReadOnlySpan<ulong> words)
     {
         uint second = 0, third = 0;
-        ref var first = ref MemoryMarshal.GetReference(words[..(3 * StripeWords)]); // one bounds check
+        // one bounds check for the whole loop
+        ref var first = ref MemoryMarshal.GetReference(words[..(3 * StripeWords)]);
         for (nint i = 0; i < StripeWords; i++)
         {
             state = Add(state, Unsafe.Add(ref first, i));

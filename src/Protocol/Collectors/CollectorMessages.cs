@@ -53,7 +53,7 @@ public static class CollectorMessages
     private const int Id = 1;
     private const int OldAttributes = 2;
     private const int Hash = 3;
-    private const int Name = 3; // of a registration
+    private const int Name = 3; // the field number in a registration; in other requests, 3 is the hash
     private const int Attributes = 4;
     private const int Status = 5;
     private const int Trouble = 1000;

@@ -7,10 +7,10 @@ namespace Weir.Protocol.Dns;
 /// <summary>Writes DNS queries and reads their responses (RFC 1035), for service discovery.</summary>
 public static class DnsMessage
 {
-    /// <summary>The longest question: header, name, type and class.</summary>
+    /// <summary>The maximum size of a DNS query in bytes: header, name, type and class.</summary>
     public const int QuestionBytesMax = HeaderBytes + NameBytesMax + 4;
 
-    /// <summary>The longest name with its length bytes.</summary>
+    /// <summary>The maximum size of an encoded DNS name in bytes, including the length byte of each label.</summary>
     private const int NameBytesMax = 255;
 
     private const int LabelBytesMax = 63;

@@ -15,7 +15,7 @@ public sealed record DnsReply(
     uint? Serial)
 {
     private const int HeaderBytes = 12;
-    private const int RecordBytes = 10; // type, class, time to live, length
+    private const int RecordBytes = 10; // a record's fixed fields: type, class, TTL and data length
     private const string Types =
         "1 A 2 NS 5 CNAME 6 SOA 12 PTR 15 MX 16 TXT 28 AAAA 33 SRV 35 NAPTR 43 DS 48 DNSKEY 52 TLSA 64 SVCB 65 HTTPS "
         + "255 ANY 257 CAA";
@@ -28,7 +28,7 @@ public sealed record DnsReply(
     private static readonly Dictionary<ushort, string> Names = Types.Split(' ').Chunk(2)
         .ToDictionary(pair => ushort.Parse(pair[0], CultureInfo.InvariantCulture), pair => pair[1]);
 
-    /// <returns>0 when the name is not known.</returns>
+    /// <returns>The record type with this name, such as <c>AAAA</c>, or 0 if the name is unknown.</returns>
     public static DnsType TypeOf(string name) =>
         (DnsType)Names.FirstOrDefault(type => type.Value.Equals(name, StringComparison.OrdinalIgnoreCase)).Key;
 

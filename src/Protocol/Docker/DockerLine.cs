@@ -3,7 +3,7 @@ namespace Weir.Protocol.Docker;
 /// <summary>Where a container wrote a line.</summary>
 public enum DockerStream : byte
 {
-    /// <summary>Never written by a daemon today, but valid in a frame.</summary>
+    /// <summary>Valid in a frame header, although current Docker daemons do not send it.</summary>
     Stdin = 0,
 
     /// <summary>Standard output. A container with a terminal writes everything to this stream.</summary>

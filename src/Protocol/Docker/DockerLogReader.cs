@@ -59,7 +59,7 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
     /// <summary>Whether bytes have arrived that do not form a whole line yet.</summary>
     internal bool HasUnfinished => _start < _end || _raw.IsInside;
 
-    /// <summary>Copies the line without a newline at the end of a kubelet's log. Consumes nothing.</summary>
+    /// <summary>Copies the last line of a kubelet's log if it has no newline yet. Consumes nothing.</summary>
     /// <returns>An empty array if there is no such line.</returns>
     internal byte[] CopyUnfinished(out long timestamp)
     {

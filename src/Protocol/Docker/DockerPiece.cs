@@ -2,7 +2,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Protocol.Docker;
 
-/// <summary>One message of the daemon: a line, or a piece of one.</summary>
+/// <summary>One log message from the Docker daemon: a whole line, or a piece of a long line.</summary>
 internal readonly ref struct DockerPiece
 {
     /// <summary>The content length of a piece that filled the daemon's copy buffer: 16 KiB.</summary>

@@ -1,6 +1,7 @@
 namespace Weir.Protocol.Docker;
 
-/// <summary>The parser state of a raw stream between two pieces.</summary>
+/// <summary>The parser state between two pieces of a raw stream, which is the unframed log of a container with a
+/// terminal.</summary>
 internal struct RawState
 {
     /// <summary>Whether the next bytes continue a message whose timestamp has already been read.</summary>
@@ -25,10 +26,10 @@ internal struct RawState
 /// timestamp is text that the container has printed, and stays in the line.</remarks>
 internal static class DockerRawStream
 {
-    private const int TimestampBytes = 30; // 2024-01-02T03:04:05.123456789Z
+    private const int TimestampBytes = 30; // the length of 2024-01-02T03:04:05.123456789Z
     private const int FractionAt = 19;
 
-    // With an offset in place of the Z, and a space: the longest prefix.
+    // The length of the longest timestamp prefix: a timestamp with a UTC offset in place of the Z, and a space.
     private const int PrefixBytesMax = 36;
 
     /// <param name="ends">Whether the stream has ended, so that the remaining bytes are the last piece.</param>
@@ -92,8 +93,8 @@ internal static class DockerRawStream
 
         if (lineBreak >= 0 || ends) return true;
 
-        // Content that is longer than any line may be is returned as it is. The margin allows for a timestamp that has
-        // only partly arrived.
+        // No line break has arrived yet. Return the content as a partial message once it exceeds the line limit, plus a
+        // margin for a timestamp that has only partly arrived.
         endsMessage = false;
         return content.Length > Math.Max(lineBytesMax, DockerPiece.FullBytes) + PrefixBytesMax;
     }

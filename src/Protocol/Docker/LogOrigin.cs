@@ -25,15 +25,16 @@ public enum LogServer : byte
 public readonly record struct LogOrigin(
     LogServer Server, long Started = long.MaxValue, long Finished = 0, long Now = long.MaxValue)
 {
-    // The last output of a run may be stamped just after its end. No container starts again within 50 ms.
+    // 50 ms in nanoseconds. Output up to this long after a container's exit still belongs to the ended run, because it
+    // may be timestamped late and no container restarts that fast.
     private const long RunGap = 50_000_000;
 
     /// <summary>Whether a line that began at <paramref name="begun"/> may contain the start of a later message. This
     /// never happens in Docker's latest run.</summary>
     internal bool MayBeCut(long begun) => Server == LogServer.Podman || (Server == LogServer.Docker && begun < Started);
 
-    /// <returns>The time after which a later message inside the line that began at <paramref name="begun"/> must be
-    /// stamped.</returns>
+    /// <returns>A lower bound for timestamps that the server may have inserted into the line that began at
+    /// <paramref name="begun"/>. Timestamps up to this time are part of the line's text.</returns>
     internal long GetCutAfter(long begun) => Server == LogServer.Docker ? Math.Max(begun, Finished) : begun;
 
     /// <summary>Whether a message continues the unfinished line that began at <paramref name="begun"/>, regardless of

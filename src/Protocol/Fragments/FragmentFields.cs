@@ -46,8 +46,9 @@ public sealed record FragmentFields
     /// is <see cref="Node"/>.</summary>
     public string Reader { get; init; } = "";
 
-    /// <summary>A random id of the node's start during which the fragment was sealed. It is needed because a node that
-    /// is restored from a copy of its spool reuses sequences. 0 if an older version sealed the fragment.</summary>
+    /// <summary>A random id for the run of the node's process that sealed the fragment. It is needed because a node
+    /// that is restored from a copy of its spool reuses sequence numbers. 0 if an older version sealed the
+    /// fragment.</summary>
     public long Epoch { get; init; }
 
     /// <summary>Whether the fragment may already be in the queue, because an earlier attempt to hand it over got no
@@ -57,8 +58,8 @@ public sealed record FragmentFields
     /// <summary>The only endpoint that must get the fragment. Empty for all endpoints of the destination.</summary>
     public string Endpoint { get; init; } = "";
 
-    /// <summary>For a message in a parked queue, or a note about such a queue: identifies the period in which the lane
-    /// was parked. Otherwise empty.</summary>
+    /// <summary>For a message in a parked queue (a RabbitMQ queue for the backlog of a stalled lane), or a note about
+    /// such a queue: identifies the period in which the lane was parked. Otherwise empty.</summary>
     public string Parking { get; init; } = "";
 
     /// <summary>Why the fragment is a dead letter, as a short code for metrics. Empty for other fragments.</summary>

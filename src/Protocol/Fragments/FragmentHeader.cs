@@ -60,7 +60,7 @@ public readonly record struct FragmentHeader
     /// <summary>Longest header, fields included.</summary>
     public const int HeaderBytesMax = 4096;
 
-    private const uint Magic = 0x47_46_52_57; // "WRFG"
+    private const uint Magic = 0x47_46_52_57; // "WRFG" in little-endian byte order
     private const byte Version = 1;
     private const int HeaderChecksumAt = 44;
 
@@ -91,7 +91,8 @@ public readonly record struct FragmentHeader
     /// <summary>The number of log entries or samples.</summary>
     public required int EntryCount { get; init; }
 
-    /// <summary>The size that limits apply to: the bytes of the lines alone, or of the uncompressed samples.</summary>
+    /// <summary>The size that rate and batch limits apply to: the bytes of the log lines without labels, or the
+    /// uncompressed size of the samples.</summary>
     public required int LineBytes { get; init; }
 
     /// <summary>Earliest timestamp, nanoseconds since the Unix epoch.</summary>

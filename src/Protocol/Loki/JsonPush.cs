@@ -136,7 +136,7 @@ public sealed class JsonPush
             if (!PassesBadLabels && _pairs.Count == LabelText.LabelsMax)
                 return $"more than {LabelText.LabelsMax} labels";
 
-            // One label above the limit is enough to get the stream rejected.
+            // Keep at most one label beyond the limit, which is enough to get the stream rejected later.
             if (_pairs.Count <= LabelText.LabelsMax) _pairs.Add(new Label(name, value));
         }
 
@@ -149,7 +149,8 @@ public sealed class JsonPush
         return "";
     }
 
-    /// <summary>Loki accepts any JSON value as its text, and pino-loki sends booleans and numbers.</summary>
+    /// <summary>Reads a label value. A value that is not a string becomes its JSON text, as in Loki, because pino-loki
+    /// sends booleans and numbers.</summary>
     private static string ReadLabelValue(ref Utf8JsonReader reader) => reader.TokenType == JsonTokenType.String
         ? reader.GetString() ?? "" : JsonElement.ParseValue(ref reader).GetRawText();
 
@@ -217,7 +218,7 @@ public sealed class JsonPush
     private static void ReadText(ref Utf8JsonReader reader, ArrayBufferWriter<byte> text)
     {
         text.ResetWrittenCount();
-        // Unescaping only shortens.
+        // The unescaped string is never longer than the escaped one, so the escaped length is enough room.
         text.Advance(reader.CopyString(text.GetSpan(Math.Max(reader.ValueSpan.Length, 1))));
     }
 }

@@ -111,8 +111,8 @@ public static class PushRequestWriter
         (seconds == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)seconds))
         + (nanos == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)nanos));
 
-    /// <param name="following">The minimum number of bytes that the caller writes after this field. With 8 or more, a
-    /// wide store may overrun the field.</param>
+    /// <param name="following">The minimum number of bytes that the caller writes after this field. With 8 or more,
+    /// this method may write past the field's end, using one 64-bit store.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int WriteNumber(Span<byte> destination, int field, long number, int following)
     {

@@ -22,9 +22,9 @@ public static class ExportRequest
     /// same limit.</summary>
     public const int DepthMax = 100;
 
-    internal const int ResourcesField = 1; // of the request
-    internal const int ScopesField = 2; // of a resource's records
-    internal const int ItemsField = 2; // of a scope's records
+    internal const int ResourcesField = 1; // the request's field with the resources
+    internal const int ScopesField = 2; // a resource's field with the scopes
+    internal const int ItemsField = 2; // a scope's field with the records
 
     /// <param name="fault">The error message with its byte offset, or "" on success.</param>
     /// <returns>False when the request is malformed.</returns>

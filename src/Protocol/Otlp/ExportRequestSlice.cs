@@ -7,7 +7,7 @@ namespace Weir.Protocol.Otlp;
 /// <see cref="ExportRecordReader"/>.</remarks>
 public static class ExportRequestSlice
 {
-    // The nesting level of the scope (request, resource, scope), whose repeated field is copied record by record.
+    // The nesting level whose repeated field holds the records: 1 is the request, 2 a resource and 3 a scope.
     private const int RecordsLevel = 3;
 
     /// <summary>Counts the records of a request.</summary>

@@ -10,7 +10,7 @@ internal enum FieldContent : byte
     /// <summary>A varint; in JSON a number.</summary>
     Number,
 
-    /// <summary>A signed varint that JSON has as a string.</summary>
+    /// <summary>A signed 64-bit varint, written as a string in JSON.</summary>
     Long,
 
     /// <summary>A varint with its sign in the lowest bit.</summary>
@@ -29,7 +29,7 @@ internal enum FieldContent : byte
     Text,
     Bytes,
 
-    /// <summary>16 bytes of a trace or 8 of a span; hexadecimal in JSON.</summary>
+    /// <summary>A trace id (16 bytes) or a span id (8 bytes), written as hexadecimal in JSON.</summary>
     Id,
     Message,
 }
@@ -53,7 +53,7 @@ internal sealed record FieldShape(
     /// <summary>The snake_case name in the .proto file, in UTF-8. JSON may use either name.</summary>
     public byte[] ProtoName { get; } = Encoding.UTF8.GetBytes(JsonNamingPolicy.SnakeCaseLower.ConvertName(Name));
 
-    /// <summary>For an enum: the names of its values, indexed by number. JSON may have either.</summary>
+    /// <summary>For an enum: the names of its values, indexed by number. JSON may use the name or the number.</summary>
     public string[] EnumNames { get; init; } = [];
 
     /// <summary>Whether the field is a repeated number, which protobuf may encode in packed form.</summary>

@@ -13,7 +13,8 @@ namespace Weir.Protocol.Otlp;
 /// not thread-safe.</remarks>
 public sealed class OtlpJson
 {
-    // A value within a value takes up to four levels: two objects, an array and an object.
+    // The JSON depth limit is four times that of protobuf messages, because one nested attribute value takes up to four
+    // JSON levels.
     private static readonly JsonReaderOptions Options = new() { MaxDepth = ExportRequest.DepthMax * 4 };
 
     private readonly List<FieldBuffer> _buffers = []; // one for each nesting level

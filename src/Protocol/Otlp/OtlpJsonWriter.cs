@@ -40,7 +40,7 @@ public static class OtlpJsonWriter
                 if (fields.Field != field.Number) continue;
                 if (!isOpen) writer.WritePropertyName(field.Name);
                 if (!isOpen && field.IsRepeated) writer.WriteStartArray();
-                else if (isOpen && !field.IsRepeated) break; // encoders do not repeat a singular field
+                else if (isOpen && !field.IsRepeated) break; // a singular field is written only once
                 isOpen = true;
                 if (field.CanBePacked && fields.Type == WireType.Bytes) WritePacked(writer, fields.Bytes, field);
                 else if (field.Content == FieldContent.Message) Write(writer, fields.Bytes, field.Shape!);

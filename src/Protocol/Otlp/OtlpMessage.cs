@@ -12,7 +12,7 @@ public sealed class OtlpMessage
     private readonly ReadOnlyMemory<byte> _source;
     private List<Field>? _fields; // null until a field is accessed
     private bool _isChanged;
-    private int _length; // this field and the next are set by Settle
+    private int _length; // the encoded length; Settle sets this field and the next
     private bool _isAsItCame;
 
     /// <summary>Creates an empty message.</summary>

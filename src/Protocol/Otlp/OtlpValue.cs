@@ -11,7 +11,7 @@ public static class OtlpValue
     internal const int ListField = 5;
     internal const int MapField = 6;
     internal const int BytesField = 7;
-    internal const int ElementsField = 1; // of a list or a map
+    internal const int ElementsField = 1; // the field with the elements of a list or a map
 
     internal const int KeyField = 1; // this field and the next belong to a key-value pair
     internal const int ValueField = 2;

@@ -11,7 +11,7 @@ internal sealed class RequestMetadata(IReadOnlyDictionary<string, string> header
     private static readonly string[] SecretWords =
         ["auth", "cookie", "token", "secret", "passw", "credential", "session", "signature", "jwt", "apikey"];
 
-    private StrongBox<string?> _refusal = new(); // shared with the copies that Keep makes
+    private StrongBox<string?> _refusal = new(); // holds Refusal, and is shared with the copies that Keep makes
 
     public IReadOnlyDictionary<string, string> Headers => headers;
 

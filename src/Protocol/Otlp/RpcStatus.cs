@@ -97,7 +97,8 @@ public readonly record struct RpcStatus(RpcCode Code, string Message, TimeSpan? 
 
     private static TimeSpan DurationOf(ReadOnlySpan<byte> bytes)
     {
-        const ulong SecondsMax = 1_000_000_000; // thirty years; a longer delay is nonsense, and could overflow
+        // about 30 years; larger values are ignored, because they could overflow
+        const ulong SecondsMax = 1_000_000_000;
         var ticks = 0L;
         var fields = new FieldReader(bytes);
         while (fields.TryRead())

@@ -15,8 +15,8 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
     private readonly FieldBuffer _exemplars = new();
     private readonly FieldBuffer _message = new();
     private readonly FieldBuffer _part = new();
-    private FieldBuffer _series = new(); // of the histogram that is being collected
-    private FieldBuffer _other = new(); // of the current sample
+    private FieldBuffer _series = new(); // the name and labels of the histogram that is being collected
+    private FieldBuffer _other = new(); // the current sample's name and labels, for comparison with _series
     private double _sum;
     private double _count;
     private long _timestamp;
@@ -85,10 +85,10 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
         _part.Number(4, Varint.ZigZag(HistogramWriter.CustomBucketsSchema));
         _message.Clear();
         _message.Number(2, (ulong)_buckets.Count);
-        _part.Bytes(11, _message.Written); // one span with all buckets
+        _part.Bytes(11, _message.Written); // field 11, positive_spans: one span that covers all buckets
 
         _message.Clear();
-        var (total, before) = (0L, 0L); // classic buckets are cumulative
+        var (total, before) = (0L, 0L); // classic bucket counts are cumulative; native ones are deltas
         foreach (var (_, count) in _buckets)
         {
             var own = (long)count - total;

@@ -6,7 +6,7 @@ namespace Weir.Protocol.Prometheus;
 /// does.</summary>
 internal sealed class HistogramBuckets
 {
-    /// <summary>The widest buckets that there are: each bound is 65,536 times the one before.</summary>
+    /// <summary>The schema with the widest buckets: each bound is 65,536 times the previous one.</summary>
     private const int SchemaMin = -4;
 
     private readonly List<(int Index, double Count)> _negative = [];
@@ -97,7 +97,7 @@ internal sealed class HistogramBuckets
             }
 
             index += offset;
-            // A span may claim more buckets than there are.
+            // Stop at the last count, because a malformed span may declare more buckets than there are counts.
             for (; length > 0 && next < counts.Count; length--) buckets.Add(((int)index++, counts[next++]));
         }
     }

@@ -6,13 +6,13 @@ namespace Weir.Protocol.Prometheus;
 /// <remarks>An instance reuses its buffers, and is not thread-safe.</remarks>
 public sealed class HistogramWriter
 {
-    /// <summary>The schema of histograms that list their bounds.</summary>
+    /// <summary>The schema number of native histograms with custom bucket bounds.</summary>
     internal const int CustomBucketsSchema = -53;
 
     internal const int NegativeSpans = 8;
     internal const int PositiveSpans = 11;
 
-    private const int HistogramsField = 4; // of a series
+    private const int HistogramsField = 4; // the field of a TimeSeries that holds native histograms
 
     private readonly FieldBuffer _message = new();
     private readonly FieldBuffer _part = new();

@@ -17,12 +17,12 @@ public static class MetricMetadata
         ISampleSink sink, PageScratch scratch, ReadOnlySpan<byte> name, MetricType type, ReadOnlySpan<byte> help,
         ReadOnlySpan<byte> unit, ExpositionFormat format)
     {
-        // Invalid UTF-8 would get the whole push rejected.
+        // Skip metadata with invalid UTF-8, which would get the whole push rejected.
         if (!Utf8.IsValid(name) || !Utf8.IsValid(unit)) return;
         if (!Utf8.IsValid(help)) help = default;
         var message = scratch.Message;
         message.Clear();
-        if (type != MetricType.Unknown) message.Number(TypeField, (ulong)type); // both enums use the same numbers
+        if (type != MetricType.Unknown) message.Number(TypeField, (ulong)type); // MetricType has remote write's numbers
         if (format == ExpositionFormat.Protobuf)
         {
             message.Bytes(NameField, name);

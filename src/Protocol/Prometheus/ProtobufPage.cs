@@ -39,7 +39,7 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
     {
         _name = _unit = default;
         ReadOnlySpan<byte> help = default;
-        _type = MetricType.Counter; // an encoder may omit an enum's zero value
+        _type = MetricType.Counter; // the default, because an encoder may omit the type when it is 0 (counter)
         var fields = new FieldReader(family);
         while (fields.TryRead())
         {
@@ -90,7 +90,8 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
         };
     }
 
-    /// <summary>A counter, a gauge or an untyped metric; a counter may have an exemplar.</summary>
+    /// <summary>Reads the value of a counter, a gauge or an untyped metric, with a counter's exemplar, and passes it to
+    /// the sink.</summary>
     private bool TryReadValue(ReadOnlySpan<byte> content, ISampleSink sink)
     {
         scratch.Wire.Clear();
@@ -256,7 +257,7 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
             if (fields.Field == 1)
             {
                 if (!TryReadPair(fields.Bytes, out _, out _)) return false;
-                scratch.Message.Bytes(1, fields.Bytes); // both have name=1, value=2
+                scratch.Message.Bytes(1, fields.Bytes); // copied as is: both formats encode a label as name=1, value=2
             }
             else if (fields.Field == 2)
             {

@@ -12,18 +12,21 @@ public static class SampleNumber
     /// <summary>The staleness marker, which says that a series has ended.</summary>
     public static readonly double Stale = BitConverter.UInt64BitsToDouble(0x7ff0000000000002);
 
-    // 15 digits and powers of ten up to 22 are exact in a double, so one product or quotient is rounded correctly.
+    // The most digits for the fast path. Integers of 15 digits and powers of ten up to 10^22 are exact in a double, so
+    // their product or quotient is rounded correctly.
     private const int DigitsExact = 15;
 
     private static readonly double[] Powers =
         [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17,
         1e18, 1e19, 1e20, 1e21, 1e22];
 
-    // A double at full precision has 16 or 17 digits, and 19 digits always fit into 64 bits.
+    // The most digits that are parsed without .NET's parser. 19 digits fit into 64 bits, and cover the 17 digits of a
+    // full-precision double.
     private const int DigitsMax = 19;
     private const int DoubleBits = 53;
 
-    // 10^-n as Bits * 2^Exponent. Bits is truncated, so it is too small by less than 1.
+    // Entry n approximates 10^-n as Bits * 2^Exponent, so that dividing by 10^n becomes a multiplication. Bits is
+    // rounded down.
     private static readonly (ulong Bits, int Exponent)[] Fractions =
         [.. Enumerable.Range(0, DigitsMax + 1).Select(FractionOf)];
 
@@ -76,7 +79,7 @@ public static class SampleNumber
         if (whole == 0 || (uint)power >= (uint)Fractions.Length) return false;
         var (bits, exponent) = Fractions[power];
         var shift = BitOperations.LeadingZeroCount(whole);
-        var quotient = Math.BigMul(whole << shift, bits, out _); // too small by less than 2
+        var quotient = Math.BigMul(whole << shift, bits, out _); // may be less than 2 below the exact quotient
         var spare = 64 - BitOperations.LeadingZeroCount(quotient) - DoubleBits;
         var half = 1UL << (spare - 1);
         var rest = quotient & ((1UL << spare) - 1);
@@ -93,7 +96,8 @@ public static class SampleNumber
         return ((ulong)((BigInteger.One << exponent) / divisor), -exponent);
     }
 
-    /// <summary>Reads <c>+09</c>: Go writes numbers from a million on with an exponent of two digits.</summary>
+    /// <summary>Parses an exponent with a sign and two digits, such as <c>+09</c>. Go writes numbers of a million or
+    /// more in this way.</summary>
     private static bool TryParsePower(ReadOnlySpan<byte> text, out int power)
     {
         power = 0;

@@ -16,9 +16,9 @@ public sealed class StartTimes(ISampleSink next) : ISampleSink
 
     private readonly List<Held> _held = [];
     private readonly FieldBuffer _texts = new();
-    private FieldBuffer _metric = new(); // of the buffered samples
-    private FieldBuffer _other = new(); // of the next sample
-    private long _start; // of the current metric; 0 if unknown
+    private FieldBuffer _metric = new(); // the name and labels that the buffered samples share
+    private FieldBuffer _other = new(); // the incoming sample's name and labels, for comparison with _metric
+    private long _start; // the current metric's start time in Unix milliseconds; 0 if unknown
 
     /// <inheritdoc/>
     public bool Add(in ExposedSample sample)

@@ -23,7 +23,7 @@ public sealed class SymbolRequestWriter
     public bool TryConvert(ReadOnlySpan<byte> request, FieldBuffer destination, out string fault)
     {
         _symbols.Clear();
-        _symbols.Add(default); // the first one is always ""
+        _symbols.Add(default); // remote write 2.0 requires "" as the first symbol
         _all.Clear();
         ReadFamilies(request);
         var reader = new WriteRequestReader(request);
@@ -127,6 +127,6 @@ public sealed class SymbolRequestWriter
     private static bool EndsWith(ReadOnlySpan<byte> text, string end) =>
         text.Length > end.Length && System.Text.Ascii.Equals(text[^end.Length..], end);
 
-    /// <param name="Help">An index into the symbol table, as is the unit.</param>
+    /// <param name="Help">The index of the help text in the symbol table. <c>Unit</c> is such an index too.</param>
     private readonly record struct Family(ulong Type, int Help, int Unit);
 }

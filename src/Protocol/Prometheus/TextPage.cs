@@ -96,7 +96,8 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     private bool TrySkip(ReadOnlySpan<byte> series)
     {
         var rest = _page[_at..];
-        // Labels may follow a name after a blank, which would make it a different series.
+        // The series must be followed by one space and then its value. Otherwise more labels could follow, and make it
+        // a different series.
         if (series.IsEmpty || rest.Length < series.Length + 2 || !rest.StartsWith(series)
             || rest[series.Length] != (byte)' ' || rest[series.Length + 1] is (byte)' ' or (byte)'\t' or (byte)'{')
             return false;
@@ -104,7 +105,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         return true;
     }
 
-    /// <summary>Goes to the end of the labels, which may hold any character in quotes.</summary>
+    /// <summary>Skips the name and labels of a sample. Quoted label values may contain any character.</summary>
     private bool TrySkipSeries()
     {
         var rest = _page[_at..];
@@ -145,7 +146,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
             if (step < 0) break;
             at += step + 1;
             if (text[at - 1] == (byte)'"') return at;
-            at++; // the escaped character
+            at++; // skip the escaped character
         }
 
         return -1;
@@ -157,7 +158,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     {
         timestamp = 0;
         if (!SampleNumber.TryParse(word, out var number)) return false;
-        if (isOpenMetrics) number *= 1000; // cut off, not rounded, as Prometheus does it
+        if (isOpenMetrics) number *= 1000; // the cast below truncates, as Prometheus does
         if (!(Math.Abs(number) < long.MaxValue / 2.0)) return false;
         timestamp = (long)number;
         return true;
@@ -177,7 +178,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         var labels = new SeriesReader(_page[start.._at]);
         while (labels.TryRead())
         {
-            // Invalid UTF-8 would get the whole push rejected.
+            // Reject an exemplar with invalid UTF-8, which would get the whole push rejected.
             if (labels.IsNameAlone || !Utf8.IsValid(labels.Name) || !Utf8.IsValid(labels.Value)) return false;
             WireLabels.Add(scratch, labels.Name, labels.Value);
         }

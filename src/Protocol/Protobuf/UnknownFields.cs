@@ -1,6 +1,7 @@
 namespace Weir.Protocol.Protobuf;
 
-/// <summary>Recognizes a message of another type, which protobuf parses as an empty message.</summary>
+/// <summary>Helps to detect a message of the wrong type, which protobuf would parse as an empty message with unknown
+/// fields.</summary>
 internal static class UnknownFields
 {
     /// <summary>Whether the message itself has a field whose number is above the last known one.</summary>

@@ -100,7 +100,8 @@ public static unsafe class SnappyDecoder
                 Snappier.Snappy.Decompress(block, target);
                 return target.IsFull;
             }
-            // A copy refers to data before the start of the block, or more input follows after the block is complete.
+            // Snappier throws if a copy refers to data before the start of the block, or if input follows the complete
+            // block.
             catch (Exception fault) when (fault is InvalidDataException or InvalidOperationException)
             {
                 return false;

@@ -14,13 +14,15 @@ namespace Weir.Protocol.Snappy;
 /// <seealso href="docs/decisions/0002-own-snappy-encoder.md"/>
 public sealed unsafe class SnappyEncoder
 {
-    /// <summary>Longest input of one block: 1 GiB, so that no size below overflows.</summary>
+    /// <summary>The maximum input for one block: 1 GiB, so that size calculations cannot overflow.</summary>
     public const int SourceBytesMax = 1 << 30;
 
-    // 2^15 × 2 bytes = 64 KiB: as fast as 2^14 and 0.7 % denser on JSON logs; 2^16 gains 0.4 % and loses speed.
+    // The hash table has 2^15 entries of 2 bytes. On JSON logs, that is as fast as 2^14 entries and compresses 0.7 %
+    // better. 2^16 gains another 0.4 %, but is slower.
     private const int TableBits = 15;
 
-    // The last bytes are always literals: the search and the match extension then read 8 bytes without a check.
+    // This many bytes at the end of the input are not searched for matches, so that the search can read 8 bytes without
+    // a bounds check.
     private const int TailBytes = 16;
 
     private const int CopyBytesMax = 64;
@@ -29,8 +31,8 @@ public sealed unsafe class SnappyEncoder
     private const int StrideMax = 64 << StrideShift;
     private const int StrideShift = 5;
 
-    // Only every second position is looked up, which takes a fifth less time and 1 % more bytes for JSON logs. A match
-    // that begins at a skipped position is found a byte later, and extended backwards.
+    // The match search starts with a step of two bytes. On JSON logs, that takes a fifth less time for 1 % more output.
+    // A match that begins at a skipped byte is found one byte later, and extended backwards.
     private const int StrideMin = 2 << StrideShift;
 
     // Masks for the bytes that are hashed. Six bytes are a third faster than four, as chance matches are rarely worth a
@@ -48,8 +50,8 @@ public sealed unsafe class SnappyEncoder
         ArgumentOutOfRangeException.ThrowIfNegative(sourceLength);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(sourceLength, SourceBytesMax);
 
-        // A literal adds at most 5 bytes of overhead. Each literal but the first follows a copy, which saves at least
-        // one byte. 32 covers the preamble and the overrun of 16-byte moves. A sixth is libsnappy's margin.
+        // The same bound as libsnappy's. A literal adds at most 5 bytes, and each literal but the first follows a copy,
+        // which saves at least one. The 32 bytes cover the preamble and the overrun of 16-byte moves.
         return 32 + sourceLength + sourceLength / 6;
     }
 
@@ -190,7 +192,8 @@ public sealed unsafe class SnappyEncoder
         if (length > SnappyFormat.ShortLiteralMax) return WriteLiteral(output, literal, length);
         if (length == 0) return output;
 
-        // The moves may overrun, because the source has TailBytes after the literal and the output has scratch space.
+        // Copy the literal in 16-byte moves. They may run past its end, because the source has TailBytes after it and
+        // the output has scratch space.
         *output = (byte)((length - 1) << 2);
         SnappyFormat.Move(literal, output + 1);
         for (var moved = SnappyFormat.MoveBytes; moved < length; moved += SnappyFormat.MoveBytes)
@@ -222,7 +225,8 @@ public sealed unsafe class SnappyEncoder
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static byte* WriteCopy(byte* output, uint offset, int length)
     {
-        // 68 and not 64: a remainder below 4 bytes cannot take the short form.
+        // Split a long match into 64-byte copies, but leave at least 4 bytes for the last one: the two-byte form of a
+        // copy needs that length.
         while (length >= CopyBytesMax + 4)
         {
             output = WriteCopyFar(output, offset, CopyBytesMax);

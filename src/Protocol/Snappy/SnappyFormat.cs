@@ -24,7 +24,7 @@ internal static unsafe class SnappyFormat
     /// it.</summary>
     public const int CopyFarthest = 3;
 
-    /// <summary>Bytes of one <see cref="Move"/>.</summary>
+    /// <summary>The number of bytes that one <see cref="Move"/> copies.</summary>
     public const int MoveBytes = 16;
 
     /// <summary>Copies 16 bytes with one load and one store.</summary>

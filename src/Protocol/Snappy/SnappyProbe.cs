@@ -9,13 +9,14 @@ namespace Weir.Protocol.Snappy;
 /// <seealso href="docs/decisions/0002-own-snappy-encoder.md"/>
 internal static class SnappyProbe
 {
-    /// <summary>The uncompressed size of the probe, which decodes to two copies of the secret.</summary>
+    /// <summary>The uncompressed size of the probe block, which decodes to <see cref="Secret"/> twice.</summary>
     public const int Bytes = 2 * SecretBytes;
 
     private const int SecretBytes = 16;
     private const byte LiteralTag = (SecretBytes - 1) << 2;
 
-    // If a secret byte with these bits is read as a tag, it is a copy from 2 GiB back, which fails.
+    // These bits are set in each byte of the secret. If a malformed block makes the decoder read such a byte as a tag,
+    // it is a copy from 2 GiB back, which fails.
     private const byte NoTag = 0x80 | SnappyFormat.CopyFarthest;
 
     /// <summary>Random bytes, so that no sender can forge the probe's output.</summary>
@@ -36,7 +37,8 @@ internal static class SnappyProbe
         if (!SnappyDecoder.TryDecode(joined, destination)
             || !destination[length..].StartsWith(Secret) || !destination.EndsWith(Secret)) return false;
 
-        // A truncated literal may have consumed the probe's tag and secret. Only the full validation can detect that.
+        // If the output ends with the probe's tag byte, a truncated literal may have consumed the start of the probe.
+        // Run the full validation in that case.
         return destination[..length] is not [.., LiteralTag]
             || SnappyDecoder.HasWholeElements(block.Span[body..], stated);
     }

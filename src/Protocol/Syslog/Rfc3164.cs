@@ -29,7 +29,7 @@ public enum CiscoParts
 /// 4.3.2).</remarks>
 public static class Rfc3164
 {
-    /// <summary>Counter, sequence number and host.</summary>
+    /// <summary>The maximum number of Cisco fields before the time: counter, sequence number and host name.</summary>
     private const int CiscoPartsMax = 3;
 
     /// <summary>The maximum length of a tag, as in Promtail.</summary>

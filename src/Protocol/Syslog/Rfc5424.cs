@@ -30,7 +30,8 @@ public static class Rfc5424
         message.AppName = ValueOf(Field(ref rest));
         message.ProcessId = ValueOf(Field(ref rest));
         message.MessageId = ValueOf(Field(ref rest));
-        // These fields become labels. A line break in them means that a message was truncated there.
+        // Reject control characters in the header fields, which become labels. A line break there means that the
+        // message was truncated.
         if (head[..^rest.Length].ContainsAnyInRange((byte)0, (byte)(' ' - 1)))
             return Fail("a control character in its head", out fault);
         if (!hasStructuredData)

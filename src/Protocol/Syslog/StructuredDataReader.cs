@@ -29,7 +29,7 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
             }
             else
             {
-                _rest = _rest[1..]; // the space
+                _rest = _rest[1..]; // skip the space before the parameter
                 var equals = _rest.IndexOf((byte)'=');
                 Name = _rest[..equals];
                 var value = _rest[(equals + 2)..];

@@ -31,7 +31,7 @@ internal static class SyslogDatagram
     private static bool HasHeader(ReadOnlySpan<byte> text) =>
         Rfc3164.IsRfc5424Header(text) || Rfc3164.StartsWithTime(text);
 
-    /// <summary>Seconds since boot, as in <c>[    1.200000]</c>.</summary>
+    /// <summary>Whether the text starts with a kernel timestamp, such as <c>[    1.200000]</c>.</summary>
     private static bool HasKernelTime(ReadOnlySpan<byte> text) =>
         text is [(byte)'[', .. var inside] && inside.TrimStart(" 0123456789"u8) is [(byte)'.', .. var fraction]
         && fraction.TrimStart("0123456789"u8) is [(byte)']', ..];

@@ -49,7 +49,7 @@ public ref struct SyslogMessage
         return message;
     }
 
-    /// <summary>Reads <c>&lt;n&gt;</c>.</summary>
+    /// <summary>Parses the priority at the start of a message, such as <c>&lt;34&gt;</c>.</summary>
     /// <returns>The length of the priority, or 0 if it is missing or above <see cref="PriorityMax"/>.</returns>
     internal static int ReadPriority(ReadOnlySpan<byte> text, out int priority)
     {

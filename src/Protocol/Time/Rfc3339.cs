@@ -8,7 +8,7 @@ public static class Rfc3339
     /// <summary>Longest text written: <c>2024-01-02T03:04:05.123456789Z</c>.</summary>
     public const int BytesMax = 30;
 
-    internal const int DateTimeBytes = 19; // 2024-01-02T03:04:05
+    internal const int DateTimeBytes = 19; // the length of 2024-01-02T03:04:05
 
     private const int SecondsPerDay = 86_400;
     private const int FractionDigits = 9;

@@ -6,7 +6,7 @@ namespace Weir.Protocol.Time;
 /// minute, which consecutive lines mostly share.</summary>
 internal struct Rfc3339Reader
 {
-    private Vector128<byte> _minuteText; // 2024-01-02T03:04
+    private Vector128<byte> _minuteText; // the last parsed prefix, such as 2024-01-02T03:04
     private long? _minute;
 
     /// <inheritdoc cref="Rfc3339.TryParse(ReadOnlySpan{byte}, out long)"/>

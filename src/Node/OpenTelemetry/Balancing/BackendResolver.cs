@@ -22,7 +22,8 @@ internal sealed class BackendResolver(
 {
     private const string ServiceLabel = "kubernetes.io/service-name";
 
-    /// <summary>Changes come in bursts: a deployment replaces many pods.</summary>
+    /// <summary>The delay between a change to the Service's endpoints and its report. It combines bursts of changes,
+    /// such as a deployment that replaces many pods.</summary>
     private static readonly TimeSpan BurstPause = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(15);
@@ -42,8 +43,8 @@ internal sealed class BackendResolver(
             KubernetesServer.Of(new KubernetesClientOptions { KubeconfigFile = file }, environment), time);
     }
 
-    /// <summary>Reports each resolution to <paramref name="found"/> until cancelled. If it returns earlier, call it
-    /// again.</summary>
+    /// <summary>Reports each resolution to <paramref name="found"/> until cancelled. If the task ends without being
+    /// cancelled, the caller must call this method again.</summary>
     public Task FollowAsync(BackendResolverOptions options, Func<Resolution, Task> found, CancellationToken cancel) =>
         options switch
         {

@@ -83,7 +83,8 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
         await _turn.WaitAsync(replaced);
         try
         {
-            replaced.ThrowIfCancellationRequested(); // a reload may have held the lock just before
+            // a reload may have replaced this resolver while we waited for the lock
+            replaced.ThrowIfCancellationRequested();
             var options = _arguments.Current!;
             var all = found.Backends is null ? _backends : BackendAddress.Sort(found.Backends);
             var backends = all[..Math.Min(all.Length, BackendAddress.BackendsMax)];
@@ -92,7 +93,8 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
                 "Number of backend resolutions.", "component_id", "resolver", "success")
                 .With(Id, options.Resolver.Kind, found.Backends is null ? "false" : "true").Increment();
             var fault = backends.Length == 0 ? found.Fault
-                : found.Backends is null ? found.Fault with { Level = FaultLevel.Warning } // the backends stay in use
+                // only a warning, because the previous backends stay in use
+                : found.Backends is null ? found.Fault with { Level = FaultLevel.Warning }
                 : all.Length > backends.Length
                     ? TelemetryFaults.TooManyBackends.Create().With("used", backends.Length).With("found", all.Length)
                 : null;

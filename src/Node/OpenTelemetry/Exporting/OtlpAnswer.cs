@@ -19,7 +19,8 @@ internal static class OtlpAnswer
     /// <returns>Null if all records were accepted without a warning.</returns>
     public static PushAnswer? FindRejected(ReadOnlySpan<byte> message)
     {
-        // Only a partial success begins with field 1. Some receivers send plain text instead of a message.
+        // An unparsable response may be a partial success only if it begins with the tag of field 1 (0x0a). Some
+        // receivers send plain text instead of a message.
         if (!ExportResponse.TryRead(message, out var answer)) return message[0] == 0x0a ? Unreadable : null;
         if (answer.Rejected > 0)
         {
@@ -31,14 +32,16 @@ internal static class OtlpAnswer
             ? null : new(PushOutcome.Answered, 200, default, LokiServer.Cut(answer.Message)) { IsWarning = true };
     }
 
-    /// <returns>The beginning of the message; null when it is damaged or the encoding is not known.</returns>
+    /// <returns>The start of the decompressed message, up to the size limit for responses. Null if the data is corrupt
+    /// or the encoding is unknown.</returns>
     public static byte[]? Decompress(byte[] packed, string encoding)
     {
         if (encoding is not ("gzip" or "deflate")) return null;
         using Stream stream = encoding == "gzip"
             ? new GZipStream(new MemoryStream(packed), CompressionMode.Decompress)
             : new ZLibStream(new MemoryStream(packed), CompressionMode.Decompress);
-        var message = ArrayPool<byte>.Shared.Rent(PushExchange.AnswerBytesMax); // grpc-go compresses every response
+        // pooled, because grpc-go compresses every response
+        var message = ArrayPool<byte>.Shared.Rent(PushExchange.AnswerBytesMax);
         try
         {
             return message[..stream.ReadAtLeast(message, message.Length, throwOnEndOfStream: false)];

@@ -82,7 +82,8 @@ internal static class OtlpBody
         var packed = ArrayPool<byte>.Shared.Rent(head + request.Count + request.Count / 8 + HeaderBytesMax);
         var target = new MemoryStream(packed) { Position = head };
         using (var stream = Open(target, encoding)) stream.Write(request);
-        // The runtime writes nothing for no input, which Go's servers cannot decompress.
+        // For empty input, .NET's compressor writes no bytes, which Go servers cannot decompress. Write a valid empty
+        // stream instead.
         if (target.Position == head) target.Write(encoding == "gzip" ? EmptyGzip : EmptyZlib);
         return new ArraySegment<byte>(packed, 0, (int)target.Position);
     }

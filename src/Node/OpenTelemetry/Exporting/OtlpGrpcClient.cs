@@ -67,7 +67,8 @@ internal sealed class OtlpGrpcClient : IPlainPushClient
         {
             RpcCode.Ok => 200,
             RpcCode.ResourceExhausted when status.Message.Contains(TooLarge, StringComparison.Ordinal) => 413,
-            // Retry even without a delay hint, because such servers still limit rates, and spooled data can wait.
+            // Other ResourceExhausted errors are retried even without a retry delay, because some rate-limiting servers
+            // send none.
             RpcCode.ResourceExhausted => 429,
             RpcCode.Cancelled or RpcCode.DeadlineExceeded or RpcCode.Aborted or RpcCode.OutOfRange
                 or RpcCode.Unavailable or RpcCode.DataLoss => 503,

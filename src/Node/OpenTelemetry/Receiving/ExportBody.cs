@@ -8,8 +8,8 @@ namespace Weir.Node.OpenTelemetry.Receiving;
 /// <param name="share">Accounts for the array in the listener's memory budget.</param>
 internal sealed class ExportBody(PushShare share) : IDisposable
 {
-    /// <summary>The initial buffer size. It ignores the declared length, because a sender can claim any length for
-    /// free.</summary>
+    /// <summary>The initial buffer size. It does not depend on the request's declared length, because a sender can
+    /// declare a huge length without sending the data.</summary>
     private const int BufferMin = 32 * 1024;
 
     /// <summary>The buffer grows towards the declared length by at most this factor at a time.</summary>

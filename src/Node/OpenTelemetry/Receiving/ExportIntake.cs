@@ -14,8 +14,8 @@ namespace Weir.Node.OpenTelemetry.Receiving;
 /// request.</remarks>
 internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
 {
-    /// <summary>The longest wait for the spool. Senders time out after ten seconds, and would then have no reason to
-    /// show.</summary>
+    /// <summary>The longest wait for the spool to store a request. It is below the usual sender timeout of 10 s, so
+    /// that the sender gets an error that explains the failure.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
@@ -123,7 +123,8 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
         var wait = timeout < DurableTimeout ? timeout.Value : DurableTimeout;
         if (!await IsDurableAsync(push, wait, gone))
             return new(RpcCode.Unavailable, "the pipeline is too slow: the data is not stored yet", RetryAfter);
-        // The status is not retryable, because the other destinations have already stored the data.
+        // If a component has rejected the request, answer with a status that is not retried, because other destinations
+        // have already stored the data.
         return push.Batches is [TelemetryBatch { Metadata.Refusal: { } refusal }]
             ? new RpcStatus(RpcCode.InvalidArgument, refusal) : new RpcStatus(RpcCode.Ok, "");
     }

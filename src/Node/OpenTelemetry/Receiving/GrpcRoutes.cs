@@ -103,7 +103,7 @@ internal sealed class GrpcRoutes(
     public static bool IsCall(HttpRequest request) => HttpProtocol.IsHttp2(request.Protocol)
         && request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true;
 
-    /// <summary>Answers a call, and counts the answer.</summary>
+    /// <summary>Sends the response and status of a gRPC call, and counts it in the metrics.</summary>
     public static async Task EndAsync(HttpContext context, ExportIntake intake, RpcStatus status)
     {
         intake.Answered("grpc", status.Code.ToString());
@@ -113,7 +113,7 @@ internal sealed class GrpcRoutes(
         response.Headers[PushAnswer.AllStreamsHeader] = "1";
         response.Headers["grpc-accept-encoding"] = $"identity,{BodyEncoding.Supported.Replace(" ", "")}";
         if (status.Code == RpcCode.Ok) await response.Body.WriteAsync(Accepted, context.RequestAborted);
-        // Trailers can only follow a body, or headers that were already sent.
+        // An error has no body. Send the headers now, because trailers can only follow them.
         else await response.StartAsync(context.RequestAborted);
         response.AppendTrailer("grpc-status", ((int)status.Code).ToString(CultureInfo.InvariantCulture));
         if (status.Code == RpcCode.Ok) return;

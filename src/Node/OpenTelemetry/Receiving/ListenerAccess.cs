@@ -31,7 +31,7 @@ internal sealed class ListenerAccess
     /// <summary>The user name of every authenticated request, or "" without basic authentication.</summary>
     public string Username => _server?.Username ?? "";
 
-    /// <summary>Whether a header carries the credentials.</summary>
+    /// <summary>Whether the header with this name carries the credentials.</summary>
     public bool IsToken(string header) => header.Equals(_server?.Header, StringComparison.OrdinalIgnoreCase);
 
     public bool Lets(HttpRequest request)

@@ -24,8 +24,8 @@ internal static class RequestHeaders
         return new RequestMetadata(headers, access.Username);
     }
 
-    /// <summary>Returns a key from the headers that is the same for all retries of a request, and distinguishes it from
-    /// another tenant's identical body.</summary>
+    /// <summary>Builds a key from the request's headers, without those that change between retries. The key
+    /// distinguishes identical bodies from different tenants.</summary>
     public static string IdentityOf(RequestMetadata? request) => request is null ? "" : string.Join('\n',
         request.Headers.Where(header => !IsOfAttempt(header.Key))
             .Select(header => $"{header.Key.ToUpperInvariant()}: {header.Value}").Order(StringComparer.Ordinal));

@@ -53,8 +53,8 @@ public sealed class DebugExporterComponent(IComponentHost host)
 {
     private readonly Lock _gate = new();
     private volatile DebugExporterOptions _options = new();
-    private long _secondBegan; // a timestamp of the monotonic clock
-    private long _inSecond; // requests since then
+    private long _secondBegan; // when the current sampling second began, on the monotonic clock
+    private long _inSecond; // the number of requests in the current sampling second
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
 

@@ -10,7 +10,7 @@ namespace Weir.Routing.Pipeline.Bridges;
 /// <summary>Converts exemplars between remote write and OTLP.</summary>
 internal static class ExemplarConversion
 {
-    private const int ExemplarsField = 3; // of a TimeSeries
+    private const int ExemplarsField = 3; // the field of a TimeSeries that holds exemplars
 
     private static readonly ExemplarId[] Ids = [new("span_id", Field: 4, Bytes: 8), new("trace_id", 5, 16)];
 
@@ -28,7 +28,7 @@ internal static class ExemplarConversion
         exemplar.Has(6) ? (long)exemplar.Number(6) : exemplar.Double(3);
 
     /// <summary>Adds the exemplars of a sample to an OTLP point.</summary>
-    /// <param name="wire">See <see cref="SampleBatch.Wire"/>.</param>
+    /// <param name="wire">The sample's encoded histogram and exemplars, from <see cref="SampleBatch.Wire"/>.</param>
     public static void AddTo(OtlpMessage point, PointKind kind, ReadOnlySpan<byte> wire)
     {
         if (GetField(kind) is not { } field) return;

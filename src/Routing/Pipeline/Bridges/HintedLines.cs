@@ -61,8 +61,8 @@ internal sealed class HintedLines(LabelSets sets, string format)
     /// the record has no severity.</summary>
     private bool AddLevel(ReadRecord log)
     {
-        // The exporter ignores the severity text, as Alloy's does. Searches and tails use the raw format, which would
-        // lose that text, so there it is the fallback.
+        // Use the severity text as a fallback only in the raw format (for searches and tails), whose lines would
+        // otherwise lose it. The exporter ignores that text, as Alloy's does.
         var level = SeverityLevel.Of(log.SeverityNumber) ?? (format == RecordText.Raw ? log.SeverityText : "");
         if (level.Length == 0) return false;
         log.Attributes.TryAdd(Level, level);

@@ -9,7 +9,8 @@ namespace Weir.Routing.Pipeline.Bridges;
 /// Fractions of counts are cut off, because OTLP has only whole counts.</summary>
 internal sealed class NativePoint
 {
-    /// <summary>OTLP lists the empty buckets too. At the finest schema, these span a factor of 2^256.</summary>
+    /// <summary>The most buckets of one sign, counting empty ones, which OTLP lists too. Even at the finest schema,
+    /// they cover a factor of 2^256.</summary>
     internal const int BucketsMax = 65_536;
 
     private readonly List<(int Index, double Count)> _negative = [];

@@ -10,7 +10,7 @@ internal sealed class NativeSamples
 {
     private const int SchemaMin = -4;
     private const int SchemaMax = 8;
-    private const int IndexBits = 31; // after this many merges, all buckets have collapsed
+    private const int IndexBits = 31; // merging neighbouring buckets more often than this changes no 32-bit index
 
     /// <summary>The zero threshold that Alloy and Prometheus use for a point without one.</summary>
     private const double DefaultZeroThreshold = 1e-128;

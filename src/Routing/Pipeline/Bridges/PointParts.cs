@@ -23,7 +23,7 @@ internal enum SampleRole
 
 /// <summary>One sample of a data point.</summary>
 /// <param name="Bound">The value of <c>le</c> or <c>quantile</c>; 0 for other roles.</param>
-/// <param name="Wire">See <see cref="SampleBatch.Wire"/>.</param>
+/// <param name="Wire">The sample's encoded histogram and exemplars, from <see cref="SampleBatch.Wire"/>.</param>
 internal readonly record struct PointPart(SampleRole Role, double Bound, double Value, LabelSet Labels, byte[] Wire)
 {
     public bool IsStale => SampleNumber.IsStale(Value);
@@ -71,7 +71,7 @@ internal sealed class PointParts
         if (start > 0) point.SetFixed64(2, ToNanoseconds(start));
         if (required.Role == SampleRole.Native)
         {
-            NativePoint.Read(required.Wire)?.WriteTo(point); // a plain stale marker has no histogram
+            NativePoint.Read(required.Wire)?.WriteTo(point); // Read returns null for a stale marker without a histogram
             ExemplarConversion.AddTo(point, _kind, required.Wire);
             return;
         }
@@ -88,8 +88,8 @@ internal sealed class PointParts
         return (ulong)whole * (ulong)NanosecondsPerSecond + (ulong)((seconds - whole) * NanosecondsPerSecond);
     }
 
-    /// <summary>The last sample of a series wins, but never a stale marker over a value: relabeling can give an ended
-    /// series the labels of its successor.</summary>
+    /// <summary>Keeps the last sample of each series, except that a stale marker never replaces a value: relabeling can
+    /// give an ended series the labels of its successor.</summary>
     private List<PointPart> RemoveDuplicates(List<PointPart> parts)
     {
         var kept = new List<PointPart>(parts.Count);
@@ -136,8 +136,8 @@ internal sealed class PointParts
         if (Find(SampleRole.Sum) is { } sum) point.SetDouble(5, sum.Value);
     }
 
-    /// <summary>Prometheus buckets are cumulative, and OTLP buckets are not. A stale point keeps its bounds, so that
-    /// the receiver can end the series of each bucket.</summary>
+    /// <summary>Converts the cumulative Prometheus buckets to OTLP's counts per bucket. A stale point keeps its bounds,
+    /// so that the receiver can end the series of each bucket.</summary>
     private void WriteBuckets(OtlpMessage point, double count)
     {
         WriteTotals(point, count);
@@ -147,8 +147,8 @@ internal sealed class PointParts
         var below = 0UL;
         foreach (var bucket in GetBounds().Where(bucket => !double.IsPositiveInfinity(bucket.Bound)))
         {
-            // A target that is scraped while it updates its counts can expose a bucket that is larger than the next
-            // one.
+            // Clamp the count, because a target that is scraped during an update can expose a bucket that is larger
+            // than the next one.
             var cumulative = Math.Clamp((ulong)bucket.Value, below, total);
             bounds.Add(bucket.Bound);
             counts.Add(cumulative - below);

@@ -33,12 +33,14 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
     /// <summary>The name of a histogram that could not be converted to a native histogram.</summary>
     public string? InvalidHistogram { get; private set; }
 
-    /// <summary>The metrics that are checked against <see cref="Totals"/>; null for none.</summary>
+    /// <summary>The metrics that this node has summed from deltas. <see cref="Totals"/> checks whether several
+    /// resources share one of their series. Null for none.</summary>
     public IReadOnlySet<string>? SummedMetrics { get; init; }
 
     public SharedTotals? Totals { get; init; }
 
-    /// <summary>Set if the totals of several resources become one series.</summary>
+    /// <summary>The fault to report if the summed delta metrics of several resources became one series. Otherwise
+    /// null.</summary>
     public Fault? SharedSeries { get; private set; }
 
     public void Convert(OtlpMessage request)
@@ -122,7 +124,7 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
             if (options.ConvertsResources) AddTo(labels, resource);
             if (needsCheck)
                 CheckTotal(name, labels, kind == PointKind.Sum ? GetNumber(point) : point.Number(4), resource);
-            needsCheck = false; // one point of each metric is enough
+            needsCheck = false; // check only the first point of each metric
             if (kind is PointKind.Gauge or PointKind.Sum) AddNumber(name, labels, point);
             else if (kind == PointKind.Summary) AddSummary(name, labels, point);
             else if (kind == PointKind.Histogram) AddHistogram(name, labels, point);

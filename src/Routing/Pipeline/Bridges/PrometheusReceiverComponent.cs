@@ -59,7 +59,8 @@ public sealed class PrometheusReceiverComponent(IComponentHost host)
             }
             else if (_scrape is null)
             {
-                // A reload connected this component in the middle of a scrape, whose rest would give wrong points.
+                // Discard the batch: a reload connected this component in the middle of a scrape, and a partial scrape
+                // would give wrong points.
                 FanOut.Abandon(batch);
                 return;
             }

@@ -13,7 +13,7 @@ internal sealed class RecordLines(LabelSets sets, string format = RecordText.Jso
 {
     private readonly HintedLines _hinted = new(sets, format);
     private readonly RecordJson _json = new();
-    private RecordResource? _resource; // of the last record
+    private RecordResource? _resource; // the resource of the last record, reused while it stays the same
 
     /// <param name="request">A request that <see cref="ExportRequest.TryInspect"/> has validated.</param>
     /// <param name="now">For records without a time, nanoseconds since the Unix epoch.</param>

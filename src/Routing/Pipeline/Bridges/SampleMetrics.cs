@@ -22,8 +22,8 @@ internal enum SampleDrop
 /// <seealso href="docs/reference/components/otelcol.receiver.prometheus.md"/>
 internal sealed class SampleMetrics(SampleFamilies families, ScrapeOrigin? origin, LabelSets sets)
 {
-    /// <summary>A request ends with the point that reaches this size. While it is built, it takes about 30 times as
-    /// much memory.</summary>
+    /// <summary>The encoded size at which a request is closed and the next one begins. While a request is built, it
+    /// takes about 30 times this much memory.</summary>
     internal const int RequestBytesMax = 128 * 1024;
 
     private readonly ScrapeResources _resources = new(origin);
@@ -150,7 +150,8 @@ internal sealed class SampleMetrics(SampleFamilies families, ScrapeOrigin? origi
         request.Add(key, point);
         foreach (var ended in parts.EndedBounds)
         {
-            // The marker must name the series as otelcol.exporter.prometheus did: le="1", not le="1.0".
+            // Format the bound of the stale marker as otelcol.exporter.prometheus does (le="1", not le="1.0"), so that
+            // it ends the same series.
             var series = sets.With(ended.Labels, key.BoundLabel!, MetricNaming.FormatBound(ended.Bound));
             AddGauge(request, ended with { Labels = series }, key.Timestamp);
         }

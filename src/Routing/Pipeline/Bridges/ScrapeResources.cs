@@ -27,8 +27,8 @@ internal sealed class ScrapeResources(ScrapeOrigin? origin)
     public static bool IsPointLabel(string name) => !IsIdentifying(name)
         && name is not (ScopeName or ScopeVersion or ScopeSchemaUrl or "__scheme__" or "__metrics_path__");
 
-    /// <summary>With <c>honor_labels</c>, a Pushgateway or <c>/federate</c> gives series without <c>job</c> or
-    /// <c>instance</c>. They belong to the target.</summary>
+    /// <summary>Returns the <c>job</c> and <c>instance</c> of a series. A missing label is taken from the scrape
+    /// target, because a Pushgateway or <c>/federate</c> can omit it with <c>honor_labels</c>.</summary>
     /// <returns>Null if neither the series nor its target has both labels.</returns>
     public ResourceKey? FindResource(LabelSet series)
     {
@@ -100,7 +100,8 @@ internal sealed class ScrapeResources(ScrapeOrigin? origin)
         }
     }
 
-    /// <summary>As Go's <c>net.SplitHostPort</c>. A text that it rejects is a host without a port.</summary>
+    /// <summary>Splits an address as Go's <c>net.SplitHostPort</c> does. If the address cannot be split, all of it is
+    /// returned as the host.</summary>
     private static (string Host, string Port) SplitHostAndPort(string instance)
     {
         var colon = instance.LastIndexOf(':');
@@ -114,7 +115,7 @@ internal sealed class ScrapeResources(ScrapeOrigin? origin)
     private static bool IsLocal(string host)
     {
         if (host is "" or "localhost") return true;
-        // .NET also reads "0" and "127.1" as addresses, and Go does not.
+        // Require a colon or three dots, because .NET also parses "0" and "127.1" as IP addresses, and Go does not.
         var isAddress = host.Contains(':') || host.AsSpan().Count('.') == 3;
         return isAddress && IPAddress.TryParse(host, out var address)
             && (IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));

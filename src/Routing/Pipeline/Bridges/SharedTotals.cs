@@ -3,13 +3,12 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Finds totals of delta metrics that are summed for different resources, and become the same series.
-/// Prometheus notices that a counter starts again only if its value falls, so it misses the rest. Thread-safe.
-/// </summary>
+/// <summary>Detects when the summed delta metrics of different resources become the same Prometheus series. Prometheus
+/// sees a counter reset only if the value falls, so such a series gives wrong rates. Thread-safe.</summary>
 internal sealed class SharedTotals
 {
-    /// <summary>The size of the table. A series replaces any other in its slot, because checking a sample of the series
-    /// is enough to raise a note.</summary>
+    /// <summary>The size of the hash table of recent totals. A series replaces any other in its slot, because checking
+    /// some of the series is enough to report the problem.</summary>
     private const int Slots = 4096;
 
     private const int AttributesMax = 64;

@@ -70,7 +70,8 @@ internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents e
         }
     }
 
-    /// <summary>A fault keeps its start time while its code persists, although its facts change.</summary>
+    /// <summary>Sets the start time of each fault. A fault of a kind that is already reported keeps its earlier start
+    /// time, even if its facts have changed.</summary>
     private List<Fault> AddStartTimes(IEnumerable<Fault> faults) =>
     [
         .. Fault.Merge(faults).Select(fault => fault with

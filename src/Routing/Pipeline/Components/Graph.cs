@@ -20,7 +20,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
 
-    // A component may export at any rate. The reader collects all pending ids into a set, and handles them in one pass.
+    // The ids of components whose exports have changed. The channel is unbounded, because the reader drains it into a
+    // set and handles all pending ids in one pass.
     private readonly Channel<(string Id, long At)> _exported =
         Channel.CreateUnbounded<(string, long)>(new UnboundedChannelOptions { SingleReader = true });
 
@@ -133,7 +134,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         .. _delayed.Select(late => new ConfiguredComponent(late.Id, null, null)),
     ];
 
-    /// <summary>No component starts or stops until <paramref name="run"/> has ended.</summary>
+    /// <summary>Runs an action while holding the graph's lock, so that no component starts or stops until
+    /// <paramref name="run"/> has ended.</summary>
     internal async Task RunBetweenLoadsAsync(Func<Task> run, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
@@ -227,7 +229,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
         finally
         {
-            // The load was rejected, cancelled or failed. The components that were created for it have never run.
+            // If the load was rejected, cancelled or failed, dispose the components that were created for it. They have
+            // never run.
             if (!isComplete)
                 foreach (var node in change.Made) await node.DisposeAsync();
         }
@@ -273,8 +276,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             return false;
         change.Next.Add(plan.Id, null);
         change.Delayed.Add(plan.Id, late);
-        // A running component is not stopped just to wait, so this is an error. The same goes for a block without a
-        // label, such as http, which may hold the node's own password.
+        // Report an error instead of delaying if the component already runs, or if it is a block without a label, such
+        // as http, which may hold the node's own password.
         if (_byId.ContainsKey(plan.Id) || plan.Id == plan.Name)
             change.Errors.Add(new($"depends on {late.Id}: {late.State.Health.Message}", plan.Id));
         return true;
@@ -302,7 +305,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         var gone = _nodes.Except(next).Reverse().ToList();
         var running = next.ToHashSet();
         _ports.Configure(change.ListPortClaims(running));
-        _delayed = delayed; // first, so that no reader sees a component twice
+        _delayed = delayed; // set before _nodes, so that no reader sees a component twice
         _nodes = next;
         _byId = next.ToDictionary(node => node.Id, StringComparer.Ordinal);
         _shapedBy = [.. plan.ShapedBy, .. change.Delayed.Values.Select(late => late.Id)];
@@ -323,7 +326,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             if (!_byId.ContainsKey(node.Id)) events.ComponentRemoved(node.Id);
         }
 
-        // These components were planned in an earlier round, but not in the last one.
+        // Dispose the components that an earlier planning pass created, but that the final plan does not include.
         foreach (var node in change.Made.Except(next)) await node.DisposeAsync();
     }
 
@@ -388,7 +391,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
                 .SelectMany(next => PortClaim.FindAll(next.Node.Id, next.Options)),
         ];
 
-        /// <returns>How many components the round has added.</returns>
+        /// <returns>The number of components that were added since the previous call, that is, in the last planning
+        /// pass.</returns>
         public int TakeRound()
         {
             var added = Next.Count - _known;

@@ -23,8 +23,8 @@ internal sealed class GraphNode(
     /// disposed.</summary>
     private static readonly TimeSpan StopMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>After this time, a discovery counts as listed even without a result, so that one that keeps failing
-    /// does not keep former targets forever.</summary>
+    /// <summary>The longest wait for a discovery's first list of targets. After it, the list counts as complete, so
+    /// that a discovery that keeps failing does not keep former targets forever.</summary>
     public static readonly TimeSpan FirstListingTimeMax = TimeSpan.FromMinutes(5);
 
     private readonly CancellationTokenSource _stop = new();
@@ -130,13 +130,14 @@ internal sealed class GraphNode(
     }
 
     /// <summary>Applies the arguments if they have changed. If they cannot work, the previous ones stay.</summary>
-    /// <param name="unlisted">From <see cref="FindUnlisted"/>.</param>
+    /// <param name="unlisted">The discoveries that have not listed their targets yet, from
+    /// <see cref="FindUnlisted"/>.</param>
     public async Task UpdateAsync(object options, IReadOnlyList<string> unlisted, CancellationToken cancel)
     {
         var component = _component ?? throw new InvalidOperationException($"{Id} was never made");
         var hasListingChanged = !unlisted.SequenceEqual(UnlistedDiscoveries);
         UnlistedDiscoveries = unlisted;
-        if (hasListingChanged) exported(Id); // its dependents inherit the list
+        if (hasListingChanged) exported(Id); // so that dependent components update their unlisted discoveries too
         var mustApply = hasListingChanged && component is IDiscoveryConsumer;
         if (!mustApply && OptionEquality.AreEqual(Options, options))
         {
@@ -177,8 +178,8 @@ internal sealed class GraphNode(
         _stop.Dispose();
     }
 
-    /// <summary>A healthy source is blocked while the spool accepts nothing or a destination has no endpoint. Its lag
-    /// is then only a consequence.</summary>
+    /// <summary>Marks a healthy source as blocked while the spool accepts nothing, a destination has no endpoint, or a
+    /// backlog is full. Its lag fault is then removed, because it is only a consequence.</summary>
     private Health AddBackpressure(Health own)
     {
         if (own.State != HealthState.Healthy || !ComponentKinds.IsSource(Plan.Name)) return own;

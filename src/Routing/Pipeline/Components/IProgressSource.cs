@@ -2,8 +2,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>A component that proves its progress. The graph asks it every <see cref="ReadLag.ReviewEvery"/>, so that a
-/// reader that hangs does not have to report anything itself.</summary>
+/// <summary>A source whose progress can be polled. The graph polls it every <see cref="ReadLag.ReviewEvery"/>, so that
+/// it also detects a reader that hangs.</summary>
 internal interface IProgressSource
 {
     /// <summary>Returns the current progress. May be called from any thread. It never waits for a reader, and makes no

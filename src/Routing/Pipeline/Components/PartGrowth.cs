@@ -6,12 +6,12 @@ namespace Weir.Routing.Pipeline.Components;
 /// to the limit's size as soon as one has waited.</remarks>
 internal struct PartGrowth
 {
-    /// <summary>The maximum number of extra lines. Sending a part costs as much as a dozen lines. If all lines of a
-    /// grown part reach a limit, that part waits as a whole, once.</summary>
+    /// <summary>The maximum number of extra lines per part of a split batch. Sending a part costs as much as a dozen
+    /// lines, but a larger part is paced less evenly.</summary>
     public const int LinesMax = 64;
 
-    /// <summary>A part that takes at least this long has waited at a rate limit. This is half of a source's turn at a
-    /// limit.</summary>
+    /// <summary>A part of a split batch that takes at least this long to send counts as delayed by a rate limit. It is
+    /// half of the time slice that a rate limit gives a source.</summary>
     private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(25);
 
     public int Lines { get; private set; }

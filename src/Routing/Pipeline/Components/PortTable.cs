@@ -91,7 +91,8 @@ internal sealed class PortTable
             foreach (var former in FindOverlapping(claim, endpoint).Where(lease => lease.IsReleased))
             {
                 _leases.Remove(former);
-                // A bound socket cannot change its address.
+                // Reuse a released socket only if it has the same address, because a bound socket cannot change its
+                // address.
                 if (socket is null && former.Endpoint.Equals(endpoint)) socket = former.Socket;
                 else former.Socket.Dispose();
             }
@@ -149,7 +150,7 @@ internal sealed class PortTable
         /// <summary>Cancelled when the listener stops, or when its successor asks for the port.</summary>
         public CancellationToken Token => _ended.Token;
 
-        // The listener may see its own token before the cancellation has reached this one.
+        // Both tokens are checked, because the listener may see its own cancellation before it has reached Token.
         public bool IsStopped => _listenerStop.IsCancellationRequested || Token.IsCancellationRequested;
 
         public bool IsReleased { get; private set; }
@@ -171,7 +172,8 @@ internal sealed class PortTable
             {
                 if (IsReleased) return;
                 IsReleased = true;
-                // A listener that was stopped while it is still configured starts again with other arguments.
+                // A listener that was stopped while it is still configured restarts with new arguments, so keep its
+                // socket open.
                 if (IsStopped && _table._claims.Contains(Claim)) _table._expected.Add(Claim);
                 _table.CloseUnwanted();
             }

@@ -10,7 +10,8 @@ namespace Weir.Routing.Pipeline.Components;
 internal sealed class PositionLimit(
     string component, ISourcePositions positions, int missingMin = PositionLimit.MissingMin)
 {
-    /// <summary>This many positions take about 15 MB of heap.</summary>
+    /// <summary>The default number of missing sources whose positions are kept. They take about 15 MB of
+    /// heap.</summary>
     public const int MissingMin = 20_000;
 
     private readonly SourceKey _key = new("source peaks", component);

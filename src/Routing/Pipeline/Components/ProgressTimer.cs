@@ -21,7 +21,7 @@ internal sealed class ProgressTimer : IAsyncDisposable
             Schedule();
         }
 
-        // One shot at a time, so that reviews never overlap.
+        // The timer fires once and is set again after each review, so that reviews never overlap.
         void Schedule() => _timer!.Change(CommonPeriod.Rest(ReadLag.ReviewEvery, time), Timeout.InfiniteTimeSpan);
     }
 

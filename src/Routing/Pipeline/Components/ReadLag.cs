@@ -10,8 +10,8 @@ internal sealed record ProgressReview(
 
 /// <summary>Decides which readers of a source lag: data seen a minute ago is still unread, and the unread amount has
 /// not fallen. A quiet reader, a busy one and one that is catching up do not lag. Not thread-safe.</summary>
-/// <remarks>A source that lags recovers only when nothing unread is older than a minute. Its backlog also falls between
-/// two bursts of an overload.</remarks>
+/// <remarks>A lagging source recovers only when no unread data is older than a minute. A shrinking backlog is not
+/// enough, because it also shrinks between two bursts of an overload.</remarks>
 internal sealed class ReadLag
 {
     /// <summary>The interval between reviews. An idle node wakes this often anyway, to report its state.</summary>
@@ -55,7 +55,8 @@ internal sealed class ReadLag
         _readers = readers;
         _backlogs.RemoveAll(one => now - one.At >= LagMax);
         _backlogs.Add((now, backlog));
-        // Readers share memory and rate limits, so some wait for their turn while the source catches up.
+        // Ignore lagging readers while the source's total backlog shrinks. Readers share memory and rate limits, so
+        // some must wait while others catch up.
         if (backlog < _backlogs[0].Amount) lagging.Clear();
         if (lagging.Count == 0) lagging = behind;
         _isLagging = lagging.Count > 0;

@@ -20,8 +20,8 @@ internal sealed class SourceGaps(string component, ISourcePositions positions, T
 
     /// <summary>Gaps that are less than an hour apart become one note, which names the last subject.</summary>
     /// <param name="subject">The path, container or pod.</param>
-    /// <param name="from">When Weir last knew that it had read everything.</param>
-    /// <param name="to">When the log was gone at the latest.</param>
+    /// <param name="from">The start of the gap: the last time at which Weir knew that it had read everything.</param>
+    /// <param name="to">The end of the gap: the time by which the log had disappeared.</param>
     public void Add(string subject, DateTimeOffset from, DateTimeOffset to)
     {
         lock (_gate)
@@ -77,6 +77,6 @@ internal sealed class SourceGaps(string component, ISourcePositions positions, T
     }
 
     /// <param name="At">When the last gap was noted.</param>
-    /// <param name="From">Unix seconds, as is <paramref name="To"/>.</param>
+    /// <param name="From">The start of the gap in Unix seconds. <paramref name="To"/> has the same unit.</param>
     private sealed record Gap(DateTimeOffset At, int Count, long From, long To, string Subject);
 }

@@ -57,7 +57,7 @@ internal sealed class WatchedFile<T>
         try
         {
             var value = _load(_value);
-            if (_getVersion(_path) != version) return; // it was written meanwhile, so a later poll reads it again
+            if (_getVersion(_path) != version) return; // the file changed during the read; a later poll reads it again
             _value = value;
             Fault = null;
         }

@@ -8,7 +8,7 @@ namespace Weir.Routing.Pipeline.Connectors;
 internal sealed class ExponentialValue(int sizeMax) : PointValue
 {
     private const int ScaleMax = 20; // the narrowest buckets of OTLP's data model
-    private const int SizeMin = 2; // values below and above 1 never share a bucket
+    private const int SizeMin = 2; // two buckets are needed, because values below and above 1 never share one
     private const int SizeLimit = 16_384;
 
     private readonly ulong[] _counts = new ulong[Math.Clamp(sizeMax, SizeMin, SizeLimit)];

@@ -67,7 +67,8 @@ internal sealed class MetricPoints(string name, string unit, PointKind kind, boo
 /// <param name="scope">Name of the scope.</param>
 internal sealed class MetricRequests(string scope, params MetricPoints[] metrics)
 {
-    // Exporters split requests above 1 MiB, and samples take more memory than points.
+    // The size at which a request is closed. It is half of the 1 MiB above which exporters split requests, and leaves
+    // room for the conversion to samples.
     private const int BytesMax = 512 * 1024;
 
     private List<OtlpMessage> _requests = [];

@@ -16,7 +16,8 @@ internal sealed class ResourceIndexes(int countMax)
     /// keep adding indexes.</summary>
     private const long IdleMin = 5 * 60 * UnixNanoseconds.PerSecond;
 
-    // The position in a list is the index, and null is a free one.
+    // For each series, the resources that share it. A resource's position in the list is its index, and null marks a
+    // free index.
     private readonly Dictionary<SeriesKey, List<ResourceSeries?>> _holders = [];
     private long _idleBefore = long.MinValue;
 

@@ -27,7 +27,8 @@ internal sealed class ServiceEdge
 
     public bool IsFailed { get; set; }
 
-    /// <summary>The value of the attribute <c>connection_type</c>. Empty for a plain request.</summary>
+    /// <summary>The value of the attribute <c>connection_type</c>, such as <c>database</c>. Empty for a direct request
+    /// between two services.</summary>
     public byte[] Connection { get; set; } = [];
 
     /// <summary>The client's name for the server, as an encoded <c>AnyValue</c>. Empty if the client's span has no peer

@@ -28,7 +28,7 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
     ];
 
     private readonly Dictionary<(UInt128, ulong), ServiceEdge> _waiting = [];
-    private readonly LinkedList<ServiceEdge> _order = new(); // the oldest first
+    private readonly LinkedList<ServiceEdge> _order = new(); // the waiting edges, oldest first
     private readonly Stack<ServiceEdge> _unused = new();
     private readonly Dictionary<UInt128, EdgeSeries> _series = [];
     private readonly PointAttributes _attributes = new();
@@ -205,7 +205,7 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
     /// <summary>Counts a request whose other side sends no spans: users, and services without tracing.</summary>
     private void CompleteAlone(ServiceEdge edge, long now)
     {
-        if (edge.HasServer && edge.Key.Span != 0) return; // its client's span was lost
+        if (edge.HasServer && edge.Key.Span != 0) return; // not a root span, so its client's span was lost
         edge.Connection = Virtual;
         if (edge.HasServer)
         {

@@ -12,7 +12,7 @@ internal sealed class SpanLogs(SpanLogsOptions options)
 
     private readonly OtlpMessage _request = new();
     private readonly SpanLogNames _names = options.Names;
-    private OtlpMessage? _scope; // holds the records
+    private OtlpMessage? _scope; // the scope that holds the log records; null until the first record
 
     /// <returns>An <c>ExportLogsServiceRequest</c>, or null if no records were produced.</returns>
     public OtlpMessage? Convert(OtlpMessage traces)

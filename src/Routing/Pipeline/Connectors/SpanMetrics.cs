@@ -12,7 +12,7 @@ internal sealed class SpanMetrics : ITraceMetrics
     /// with the default buckets.</summary>
     private const int SeriesMax = 100_000;
 
-    // Indexes of metrics.
+    // The indexes of the three metrics in _points and in ResourceSeries.Metrics.
     private const int Calls = 0;
     private const int Durations = 1;
     private const int Events = 2;
@@ -23,7 +23,7 @@ internal sealed class SpanMetrics : ITraceMetrics
     private readonly SpanMetricsOptions _options;
     private readonly SpanDimensions _dimensions;
     private readonly byte[][] _resourceKeys;
-    private readonly double _unit; // nanoseconds
+    private readonly double _unit; // nanoseconds per unit of the duration histogram
     private readonly double[] _bounds;
     private readonly bool _isDelta;
     private readonly MetricPoints[] _points;
@@ -130,7 +130,8 @@ internal sealed class SpanMetrics : ITraceMetrics
         }
     }
 
-    /// <summary>Counts a span by the attributes that were written last.</summary>
+    /// <summary>Adds a span to the series that the current attributes in <see cref="_dimensions"/> identify, and
+    /// creates that series if necessary.</summary>
     private void Count(ResourceSeries resource, int metric, in SpanReader span, double duration, long now)
     {
         var table = resource.Metrics[metric];
@@ -158,8 +159,8 @@ internal sealed class SpanMetrics : ITraceMetrics
         // A delta starts where the previous delta of its series ended.
         if (_isDelta) return new(indexed, CreateValue(metric), _ends.GetValueOrDefault(resource.Key + key, now));
 
-        // The last report may have included a predecessor of this series, and Prometheus keeps only one sample of a
-        // series per millisecond.
+        // Start at least 1 ms after the last report, which may have included a predecessor of this series. Prometheus
+        // keeps only one sample of a series per millisecond.
         var start = Math.Max(now, _reportedAt + UnixNanoseconds.PerMillisecond);
         return new(indexed, CreateValue(metric), start, isShared ? _emptyHistogram : null);
     }

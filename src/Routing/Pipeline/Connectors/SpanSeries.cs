@@ -39,7 +39,8 @@ internal sealed class SpanSeries(byte[] attributes, PointValue value, long start
     /// <summary>Adds the current value of the series to <paramref name="points"/>.</summary>
     public void Report(MetricPoints points, long now, bool isDelta)
     {
-        // Prometheus sees a counter grow only from its first sample on: without a zero it would miss the first spans.
+        // Report a zero before the first value. Prometheus measures growth from a counter's first sample, and would
+        // otherwise miss the first spans.
         var zero = value is CountValue ? None : empty;
         if (!_isReported && !isDelta && zero is not null)
         {

@@ -6,7 +6,7 @@ namespace Weir.Routing.Pipeline.Connectors;
 /// <summary>Reads attributes directly from an encoded OTLP message, without allocating.</summary>
 internal static class WireAttributes
 {
-    // Random, so that no sender can choose attributes that collide.
+    // The hash seeds are random, so that no sender can choose attributes that collide.
     private static readonly ulong Seed = (ulong)Random.Shared.NextInt64();
     private static readonly ulong OtherSeed = (ulong)Random.Shared.NextInt64();
 

@@ -15,13 +15,13 @@ internal sealed class EnrichTable
     private readonly Dictionary<string, Label[]> _targets = new(StringComparer.Ordinal);
     private readonly string[] _matchLabels;
 
-    /// <remarks>An empty value of a target is not copied.</remarks>
+    /// <remarks>Empty label values of a target are not copied.</remarks>
     public EnrichTable(EnrichOptions options)
         : this(options.Targets, Pair(options.TargetMatchLabel, options.LogsMatchLabel), options.LabelsToCopy, false)
     {
     }
 
-    /// <remarks>An empty value of a target removes that label from the sample.</remarks>
+    /// <remarks>An empty label value of a target removes that label from the sample.</remarks>
     public EnrichTable(SampleEnrichOptions options)
         : this(
             options.Targets,

@@ -9,7 +9,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// type are defined here.</summary>
 internal static class OttlConverters
 {
-    private const int ParentField = 4; // of a span
+    private const int ParentField = 4; // the field number of a span's parent_span_id
 
     public static IReadOnlyDictionary<string, OttlFunction> All { get; } = OttlTable.Join(
         Own, OttlTextFunctions.Converters, OttlListFunctions.Converters, OttlTimeFunctions.Converters,

@@ -111,7 +111,7 @@ internal static class OttlEditors
         var limit = (long)values[1]!;
         if (Encoding.UTF8.GetByteCount(text) <= limit) return null;
         var bytes = Encoding.UTF8.GetBytes(text);
-        // do not split a character
+        // With utf8_safe, move the cut back so that it does not split a character.
         while (values[2] is true && limit > 0 && bytes[limit] is >= 0x80 and < 0xC0) limit--;
         return Encoding.UTF8.GetString(bytes, 0, (int)limit);
     });

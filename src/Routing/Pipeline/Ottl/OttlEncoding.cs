@@ -9,7 +9,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <summary>The functions that encode, decode and hash.</summary>
 internal static class OttlEncoding
 {
-    private const int Base64Unit = 4; // characters that make whole bytes
+    private const int Base64Unit = 4; // base64 is padded to a multiple of this many characters
 
     private static readonly string[] Base64Variants = ["base64", "base64-raw", "base64-url", "base64-raw-url"];
 

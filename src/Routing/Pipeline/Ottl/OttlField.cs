@@ -8,8 +8,8 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// context's message.</param>
 internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
 {
-    public const int Gauge = 5; // of a metric
-    public const int Sum = 7; // of a metric
+    public const int Gauge = 5; // the field number of a metric's gauge
+    public const int Sum = 7; // the field number of a metric's sum
 
     /// <summary>For <see cref="Within"/>: the message that holds a metric's points.</summary>
     public const int OfPoints = -1;

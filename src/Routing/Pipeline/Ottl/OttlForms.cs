@@ -45,7 +45,7 @@ internal enum OttlForm : byte
     /// <summary>The kind of a span as a name such as <c>SPAN_KIND_SERVER</c>.</summary>
     KindConstant,
 
-    /// <summary>See <see cref="OttlParts"/>.</summary>
+    /// <summary>A repeated message, such as a span's events, which statements can only count.</summary>
     Parts,
 
     /// <summary>A list of numbers. The next two forms are lists too.</summary>
@@ -120,7 +120,7 @@ internal static class OttlForms
                 if (value is not OttlFault) owner.SetMessage(field, OtlpValue.Write(value));
                 return value as OttlFault;
             case (OttlForm.Attributes, Dictionary<string, object?>):
-                // attributes are not wrapped in a map message
+                // The depth starts below 0, because attributes are stored without the messages that wrap a map value.
                 value = OttlValues.ToStored(value, -OttlValues.MessagesOfMap);
                 if (value is Dictionary<string, object?> map) new OtlpAttributes(owner, field).Replace(map);
                 return value as OttlFault;

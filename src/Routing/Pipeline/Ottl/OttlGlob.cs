@@ -12,7 +12,7 @@ internal static class OttlGlob
     public static string ToRegex(string glob, bool stopsAtDots = false)
     {
         var regex = new StringBuilder();
-        var depth = 0; // of braces
+        var depth = 0; // the number of open braces
         for (var at = 0; at < glob.Length; at++)
         {
             switch (glob[at])
@@ -37,7 +37,8 @@ internal static class OttlGlob
         return regex.ToString();
     }
 
-    /// <returns>Where the set ends.</returns>
+    /// <returns>The offset of the character class's closing bracket, or the length of the glob if there is
+    /// none.</returns>
     private static int AppendSet(string glob, int start, StringBuilder regex)
     {
         var end = glob.IndexOf(']', start);

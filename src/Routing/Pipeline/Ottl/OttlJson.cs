@@ -23,7 +23,8 @@ internal static class OttlJson
     /// <inheritdoc cref="Parse(string)"/>
     public static object? Parse(string text, bool keepsIntegers)
     {
-        // This check rejects most text that is not JSON. An exception would cost as much as a hundred records.
+        // Reject text that does not look like a JSON object or list before parsing it, because a parser exception costs
+        // as much as processing a hundred records.
         if (text.AsSpan().Trim() is not (['{', .., '}'] or ['[', .., ']'])) return NoJson;
         try
         {
@@ -34,7 +35,7 @@ internal static class OttlJson
         }
         catch (JsonException)
         {
-            return NoJson; // the exception's message quotes the record
+            return NoJson; // a fixed message, because the exception's message would quote the record
         }
     }
 

@@ -69,7 +69,7 @@ internal sealed class OttlLocale(string months, string weekdays)
             english.Append(element is GoTimeElement.MonthLong or GoTimeElement.WeekdayLong ? name : name[..3]);
             at += length;
             var isDotWanted = index + 1 < layout.Length && layout[index + 1].Text.StartsWith('.');
-            if (!isDotWanted && at < text.Length && text[at] == '.') at++; // the dot of an abbreviation
+            if (!isDotWanted && at < text.Length && text[at] == '.') at++; // skip the dot after an abbreviation
         }
 
         CopyUpTo(text.Length);

@@ -6,7 +6,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <summary>Functions about metrics as a whole.</summary>
 internal static class OttlMetrics
 {
-    private const int PointsField = 1; // of the message that holds a metric's points
+    private const int PointsField = 1; // the field number of data_points in a gauge, sum, histogram or summary
 
     private static readonly string[] Temporalities = ["unspecified", "delta", "cumulative"];
 

@@ -19,7 +19,8 @@ internal static class OttlOperators
         };
     }
 
-    /// <summary>An integer and a float can be equal, but not within lists and maps.</summary>
+    /// <summary>Whether two OTTL values are equal. An integer can equal a float, except inside lists and
+    /// maps.</summary>
     public static bool AreEqual(object? left, object? right) => (left, right) switch
     {
         (string a, string b) => a == b,

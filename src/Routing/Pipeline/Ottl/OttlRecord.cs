@@ -20,8 +20,8 @@ public enum OttlContext : byte
 /// <summary>The item that a statement or condition is evaluated for, with its enclosing scope and resource.</summary>
 public sealed class OttlRecord
 {
-    internal const int ResourceField = 1; // of a resource's records
-    internal const int ScopeField = 1; // of a scope's records
+    internal const int ResourceField = 1; // the field number of the resource in ResourceLogs and its equivalents
+    internal const int ScopeField = 1; // the field number of the scope in ScopeLogs and its equivalents
 
     private Dictionary<string, object?>? _cache;
 

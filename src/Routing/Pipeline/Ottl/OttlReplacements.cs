@@ -6,7 +6,7 @@ using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 namespace Weir.Routing.Pipeline.Ottl;
 
 /// <summary>The editors that replace what a pattern matches.</summary>
-/// <remarks>All end with the same four parameters: pattern, replacement, function, format.</remarks>
+/// <remarks>The last four parameters of each of these editors are pattern, replacement, function and format.</remarks>
 internal static class OttlReplacements
 {
     public static OttlTable Editors => new()

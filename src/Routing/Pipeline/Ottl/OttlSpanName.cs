@@ -7,10 +7,11 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <seealso href="https://opentelemetry.io/docs/specs/semconv/general/trace/"/>
 internal static class OttlSpanName
 {
-    private const int NameField = 5; // these three are fields of a span
+    private const int NameField = 5; // this and the next two are field numbers of an OTLP span
     private const int KindField = 6;
     private const int AttributesField = 9;
-    private const int MinorMin = 37; // 1.37 is the first version that the Collector accepts
+    // semantic conventions 1.37 are the oldest that the OpenTelemetry Collector accepts
+    private const int MinorMin = 37;
 
     /// <summary>The editor <c>set_semconv_span_name</c>. Its optional second argument names an attribute in which the
     /// original name is kept.</summary>
@@ -84,7 +85,8 @@ internal static class OttlSpanName
 
     private static string DestinationOf(OtlpAttributes span)
     {
-        // Such destinations have generated names, which would give a high cardinality.
+        // Temporary and anonymous destinations get a fixed name, because their generated names would give a high
+        // cardinality.
         if (span.Get("messaging.destination.temporary") is true) return "(temporary)";
         if (span.Get("messaging.destination.anonymous") is true) return "(anonymous)";
         if (Text(span, "messaging.destination.template") is { Length: > 0 } template) return template;

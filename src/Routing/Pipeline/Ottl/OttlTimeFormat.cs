@@ -76,7 +76,7 @@ internal sealed class OttlTimeFormat
             return new OttlFault("the time zone abbreviation does not match the location: set the location");
 
         var year = fields.Year;
-        if (year <= 0) // missing, or 0000
+        if (year <= 0) // the time has no year, or the year 0000
         {
             var now = TimeZoneInfo.ConvertTime(clock.GetUtcNow(), clock.LocalTimeZone);
             year = now.Year;

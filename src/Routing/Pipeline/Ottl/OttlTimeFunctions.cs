@@ -13,7 +13,7 @@ internal static class OttlTimeFunctions
     private const long Second = UnixNanoseconds.PerSecond;
     private const long Minute = 60 * Second;
     private const long Hour = 60 * Minute;
-    private const long SecondsBeforeEpoch = 62_135_596_800; // since the year 1
+    private const long SecondsBeforeEpoch = 62_135_596_800; // seconds from the start of the year 1 to the Unix epoch
 
     public static OttlTable Converters => new()
     {

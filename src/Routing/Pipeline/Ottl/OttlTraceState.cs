@@ -4,7 +4,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <seealso href="https://www.w3.org/TR/trace-context/#tracestate-header"/>
 internal static class OttlTraceState
 {
-    private const int Field = 3; // of a span
+    private const int Field = 3; // the field number of a span's trace_state
     private const int EntriesMax = 32;
 
     /// <returns>The value, or "" if the key is missing. Null if the trace state is malformed.</returns>

@@ -22,7 +22,7 @@ internal static class OttlValues
     /// is already 8 levels down.</summary>
     public const int MessagesMax = ExportRequest.DepthMax - 8;
 
-    public const int MessagesOfMap = 3; // the map, a pair, its value
+    public const int MessagesOfMap = 3; // protobuf nesting levels of one map: the map, a pair and its value
     private const int MessagesOfList = 2;
 
     public static Dictionary<string, object?> NewMap() => new(StringComparer.Ordinal);

@@ -6,10 +6,10 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <param name="time">The clock for statements. May be null if no statements are run.</param>
 public sealed class OttlWalk(OtlpSignal signal, TimeProvider? time = null)
 {
-    private const int PointsField = 1; // of the message that holds a metric's points
-    private const int EventsField = 11; // of a span
+    private const int PointsField = 1; // the field number of data_points in a gauge, sum, histogram or summary
+    private const int EventsField = 11; // the field number of a span's events
 
-    // Fields of the request, of a resource's group and of a scope's group, in that order.
+    // The field numbers of the request's resources, a resource's scopes and a scope's records.
     private const int ResourcesField = 1;
     private const int ScopesField = 2;
     private const int ItemsField = 2;

@@ -21,8 +21,8 @@ internal sealed class HeldLines(
     SourceKey source, ISourcePositions positions, Func<IReadOnlyList<ConfiguredComponent>?> graph, LabelSets labels,
     NodeEvents events) : IHeldLines, IDisposable
 {
-    /// <summary>Stored bytes per source. Above it, the stages release all lines. Four times what one
-    /// <c>stage.multiline</c> holds, which leaves room for branches and extracted values.</summary>
+    /// <summary>The limit for the stored held lines of one source. Above it, the stages release all lines. It is four
+    /// times the limit of one <c>stage.multiline</c>, which leaves room for branches and extracted values.</summary>
     public const int BytesMax = 32 * 1024 * 1024;
 
     private readonly List<Holder> _holders = [];
@@ -32,7 +32,7 @@ internal sealed class HeldLines(
     private Checkpoint? _step;
     private bool _isChanged; // this step has changed the held lines, and holds its checkpoint
     private bool _isInStandby;
-    private int? _standbyRoute; // of the standby inlet that is being opened
+    private int? _standbyRoute; // the HolderKey.Route of the standby inlet that is being opened
     private volatile bool _isInDoubt;
 
     /// <summary>The last position, with the lines that were held at that point.</summary>
@@ -93,7 +93,8 @@ internal sealed class HeldLines(
         (_step, _isChanged) = (null, false);
     }
 
-    /// <summary>Puts stored lines back into the pipeline, and releases those of standby inlets that are due.</summary>
+    /// <summary>Puts stored lines back into the pipeline through standby inlets, which stand in for the source's own
+    /// inlets after a restart, and releases their lines that are due.</summary>
     public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {
         if (_unclaimed.Count + _standby.Count == 0) return;
@@ -149,7 +150,7 @@ internal sealed class HeldLines(
     }
 
     /// <summary>Notes what an inlet holds now. Call it before the released lines are sent.</summary>
-    /// <returns>Whether that has changed.</returns>
+    /// <returns>Whether the inlet's held lines have changed.</returns>
     public bool Update(Holder holder, IReadOnlyList<byte[]> records)
     {
         if (records.Count + holder.Records.Count == 0 || records.SequenceEqual(holder.Records)) return false;

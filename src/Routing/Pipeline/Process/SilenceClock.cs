@@ -17,7 +17,8 @@ internal sealed class SilenceClock
 
     private long _batchAt;
     private long _returnedAt;
-    private long _unconfirmed; // a long gap, which counts if the source is still idle at its next call
+    // a long gap between calls; it counts as silence only if the source is still idle at its next call
+    private long _unconfirmed;
     private bool _wasIdle;
 
     public long Now { get; private set; }

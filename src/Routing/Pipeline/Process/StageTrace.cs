@@ -28,8 +28,8 @@ public sealed record StageStep(string Stage, double Nanoseconds, IReadOnlyList<T
 /// pipelines are not affected.</summary>
 public sealed class StageTrace
 {
-    /// <summary>The line is run this many times and the best time is kept, because the first rounds are slow with cold
-    /// CPU caches.</summary>
+    /// <summary>How often the line is run through the stages. The best time is kept, because the first runs are slow
+    /// with cold CPU caches.</summary>
     private const int Rounds = 20;
 
     private readonly List<StageStep> _steps = [];

@@ -60,7 +60,7 @@ internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, 
             moves.Add((from, to));
         }
 
-        // The new stage is empty, and the old one had one entry per stream.
+        // TryResume cannot fail here, because the new stage is empty and the old one held at most one entry per stream.
         foreach (var (from, to) in moves)
             foreach (var entry in previous.Copy(from)) _ = to.Stage.TryResume(entry, silence);
         return true;

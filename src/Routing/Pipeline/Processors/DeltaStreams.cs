@@ -103,7 +103,8 @@ internal sealed class DeltaStreams(long bytesMax)
 
         var total = PointTotals.CopyValue(kind, Encode(point));
         var growth = isKnown ? total.Length - stream.Total.Length : total.Length + EntryBytes;
-        // Known streams have a reserve, because their histograms still gain buckets when the table is full.
+        // Known streams may use twice the memory limit, because their histograms still gain buckets when the table is
+        // full.
         var isOverLimit = isKnown ? _bytes + growth > 2 * bytesMax
             : _bytes + growth > bytesMax || (_options.StreamsMax > 0 && _streams.Count >= _options.StreamsMax);
         if (isOverLimit)
