@@ -20,8 +20,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
 
-    // The ids of components whose exports have changed. The channel is unbounded, because the reader drains it into a
-    // set and handles all pending ids in one pass.
+    // The ids of components whose exports have changed. Unbounded, because the reader drains it in each pass.
     private readonly Channel<(string Id, long At)> _exported =
         Channel.CreateUnbounded<(string, long)>(new UnboundedChannelOptions { SingleReader = true });
 
@@ -134,8 +133,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         .. _delayed.Select(late => new ConfiguredComponent(late.Id, null, null)),
     ];
 
-    /// <summary>Runs an action while holding the graph's lock, so that no component starts or stops until
-    /// <paramref name="run"/> has ended.</summary>
+    /// <summary>Runs an action during which no component starts or stops.</summary>
     internal async Task RunBetweenLoadsAsync(Func<Task> run, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
@@ -203,8 +201,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         using var typeChanges = events.Metrics.AllowTypeChanges();
         try
         {
-            // Planning takes several rounds, because a component that one round creates may export the files of a
-            // module, which the next round needs.
+            // Plan in several passes, because a component from one pass may export the module files that the next pass
+            // needs.
             GraphPlan plan;
             do
             {
@@ -229,8 +227,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
         finally
         {
-            // If the load was rejected, cancelled or failed, dispose the components that were created for it. They have
-            // never run.
+            // Dispose the components of a load that was rejected, cancelled or failed. They have never run.
             if (!isComplete)
                 foreach (var node in change.Made) await node.DisposeAsync();
         }
@@ -326,7 +323,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             if (!_byId.ContainsKey(node.Id)) events.ComponentRemoved(node.Id);
         }
 
-        // Dispose the components that an earlier planning pass created, but that the final plan does not include.
+        // Dispose the components that an earlier planning pass created, but the final plan lacks.
         foreach (var node in change.Made.Except(next)) await node.DisposeAsync();
     }
 
@@ -391,8 +388,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
                 .SelectMany(next => PortClaim.FindAll(next.Node.Id, next.Options)),
         ];
 
-        /// <returns>The number of components that were added since the previous call, that is, in the last planning
-        /// pass.</returns>
+        /// <returns>The number of components that the last planning pass has added.</returns>
         public int TakeRound()
         {
             var added = Next.Count - _known;

@@ -8,7 +8,8 @@ namespace Weir.Routing.Pipeline.Processors;
 internal sealed class MetadataStep(BatchOptions options) : ITelemetryStep
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<ulong> _seen = []; // hashes, because the values from senders can be long
+    // hashes of the header value combinations seen so far; the values can be long
+    private readonly HashSet<ulong> _seen = [];
 
     public int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults) => 0;
 

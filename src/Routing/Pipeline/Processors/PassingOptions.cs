@@ -53,8 +53,8 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
     {
         foreach (var name in MetadataKeys.Where(RequestMetadata.IsSecret))
             problems.Warn("metadata_keys", $"{name} may hold a secret, so no receiver keeps it");
-        // Before Alloy 1.11 there was no limit by default, so older files may set a larger send_batch_size without
-        // setting this limit.
+        // The default limit is exempt from this check: before Alloy 1.11 there was none, so older files may set a
+        // larger send_batch_size without setting the limit.
         if (BatchSizeMax is > 0 and not DefaultSizeMax && BatchSizeMax < BatchSize)
             problems.Add("send_batch_max_size", "it must not be smaller than send_batch_size", "use 0 for no limit");
     }

@@ -87,7 +87,8 @@ internal static class PointTotals
         Merge(maxField, Math.Max);
         point.SetFixed64(Count, point.Number(Count) + total.Number(Count));
 
-        // These fields are optional. The result has a field only if each side with observations has it.
+        // Merges an optional field (sum, min or max). The result has the field only if each side with observations has
+        // it.
         void Merge(int field, Func<double, double, double> merge)
         {
             if (total.Number(Count) == 0) return;
@@ -117,7 +118,8 @@ internal static class PointTotals
         if (point.Number(ZeroThreshold) != total.Number(ZeroThreshold)) return false;
         List<Bucket> positive = [.. ReadBuckets(point, Positive), .. ReadBuckets(total, Positive)];
         List<Bucket> negative = [.. ReadBuckets(point, Negative), .. ReadBuckets(total, Negative)];
-        // SDKs may give a point without buckets an arbitrary scale, which must not reduce the resolution of the total.
+        // Take the scale from the buckets, not from the points: SDKs may give a point without buckets an arbitrary
+        // scale, which must not reduce the resolution of the total.
         var scale = positive.Concat(negative).Select(bucket => bucket.Scale).DefaultIfEmpty(GetScale(total)).Min();
         while (GetRange(positive, scale).Length > BucketsMax || GetRange(negative, scale).Length > BucketsMax) scale--;
         point.SetVarint(Scale, Varint.ZigZag(scale));

@@ -89,7 +89,7 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
 /// <summary>Keeps a share of traces and log records; those of one trace are kept or dropped together.</summary>
 internal sealed class SamplerStep(SamplerOptions options) : ITelemetryStep
 {
-    private const int RandomBytes = 7; // at the end of a trace id
+    private const int RandomBytes = 7; // the number of random bytes at the end of a trace id
     private const double RandomValues = 1L << (RandomBytes * 8);
     private const int HashBuckets = 0x4000;
     private const string SpanPriority = "sampling.priority";

@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Relabeling;
 
-/// <summary>A compiled rule. Works on labels as a map without empty values.</summary>
+/// <summary>A compiled relabeling rule. It works on a map of labels that has no empty values.</summary>
 internal sealed class RelabelRule
 {
     private readonly RuleOptions _options;
@@ -25,7 +25,8 @@ internal sealed class RelabelRule
         _regex = regex;
         _replacement = new GoReplacement(options.Replacement);
         _target = new GoReplacement(options.TargetLabel);
-        // The usual way to add or remove a label: no source, any value, nothing to expand.
+        // Fast path for the usual way to add or remove a label: without source labels or group references, the new
+        // value is a constant.
         if (options is { Regex: "(.*)", SourceLabels.Count: 0 }
             && !RuleOptions.IsTemplate(options.Replacement) && !RuleOptions.IsTemplate(options.TargetLabel))
             _constant = options.Replacement;

@@ -95,7 +95,7 @@ public sealed record RuleOptions : IValidated
             return;
         }
 
-        // Alloy rejects such a name, but Promtail accepts any text.
+        // Only warn about an invalid name: Alloy rejects it, but Promtail accepts any text.
         if (Action == RelabelAction.Replace && IsTemplate(TargetLabel) && !TemplateOfName.IsMatch(TargetLabel))
             problems.Warn("target_label", $"\"{TargetLabel}\" is not a valid label name",
                 "use letters, digits, underscores and groups such as ${1}, and do not start with a digit");

@@ -15,9 +15,10 @@ public sealed class SamplingPlan
     /// <see cref="TraceSummary.Met"/>.</summary>
     internal const int ConditionsMax = 64;
 
-    private const int StartField = 7; // both are fields of a span
+    private const int StartField = 7; // this and the next are field numbers of an OTLP span
     private const int EndField = 8;
-    private const string DefaultSalt = "default-hash-seed"; // the Collector's default, so that both agree
+    // the OpenTelemetry Collector's default, so that both sample the same traces
+    private const string DefaultSalt = "default-hash-seed";
 
     private readonly TimeProvider _time;
     private readonly List<Predicate<OttlRecord>> _conditions = [];

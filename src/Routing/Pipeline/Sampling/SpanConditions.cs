@@ -15,12 +15,12 @@ internal static class SpanConditions
         TracePolicyKind.TraceFlags,
     ];
 
-    private const int TraceStateField = 3; // this and the next four are fields of a span
+    private const int TraceStateField = 3; // this and the next four are field numbers of an OTLP span
     private const int AttributesField = 9;
     private const int EventsField = 11;
     private const int StatusField = 15;
     private const int FlagsField = 16;
-    private const int CodeField = 3; // of a status
+    private const int CodeField = 3; // the field number of the code in a span's status
     private const ulong SampledFlag = 1;
 
     /// <returns>Null if the policy does not test individual spans.</returns>

@@ -39,7 +39,7 @@ internal delegate TraceVote TracePolicy(TraceSummary trace);
 /// <summary>A token bucket that refills at a rate per second, up to a burst size.</summary>
 internal sealed class RateBudget(long perSecond, long burst, TimeProvider time)
 {
-    private const int BurstSeconds = 2; // if no burst is configured
+    private const int BurstSeconds = 2; // the default burst size, in seconds of the rate
 
     private readonly double _most = burst > 0 ? burst : BurstSeconds * perSecond;
     private double _left = burst > 0 ? burst : BurstSeconds * perSecond;

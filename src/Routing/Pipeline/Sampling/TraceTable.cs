@@ -8,16 +8,17 @@ namespace Weir.Routing.Pipeline.Sampling;
 /// <remarks>Thread-safe. A trace takes a few hundred bytes, regardless of its spans.</remarks>
 public sealed class TraceTable(TimeProvider time)
 {
-    private const int ResourcesField = 1; // of a request
-    private const int ScopesField = 2; // of a resource's records
-    private const int SpansField = 2; // of a scope's
-    private const int TraceIdField = 1; // both are fields of a span
+    private const int ResourcesField = 1; // the field number of a request's resources
+    private const int ScopesField = 2; // the field number of a resource's scopes
+    private const int SpansField = 2; // the field number of a scope's spans
+    private const int TraceIdField = 1; // this and the next are field numbers of an OTLP span
     private const int ParentField = 4;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<UInt128, Trace> _traces = [];
-    private readonly Queue<Trace> _undecided = new(); // oldest first; some may have been decided since
-    private readonly Queue<Trace> _kept = new(); // decided traces, oldest first, as in _dropped
+    // undecided traces, oldest first; decided ones are removed when they reach the front
+    private readonly Queue<Trace> _undecided = new();
+    private readonly Queue<Trace> _kept = new(); // the sampled traces, oldest first
     private readonly Queue<Trace> _dropped = new();
     private int _undecidedCount;
 
@@ -97,7 +98,7 @@ public sealed class TraceTable(TimeProvider time)
             _undecidedCount++;
         }
 
-        if (trace.Summary is not { } summary) return; // a late span
+        if (trace.Summary is not { } summary) return; // a late span: its trace is already decided
         if (record.Item.Bytes(ParentField).IsEmpty) trace.RootSeenAt ??= time.GetTimestamp();
         trace.Plan.Add(record, summary);
     }

@@ -24,13 +24,13 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
     public LabelSet? Create(in ExposedSample sample, out string problem)
     {
         _last.Clear();
-        _last.AddRange(_labels); // names and values often repeat from series to series
+        _last.AddRange(_labels); // keep the previous series' labels, to reuse their strings
         _labels.Clear();
         _emptyNames.Clear();
         var reader = new SeriesReader(sample.Series);
         problem = "";
-        // Prometheus uses the last declared type, even if it belongs to another metric. Weir does the same, because a
-        // differently formatted bound would be another series.
+        // Without a type of its own, the sample gets the last declared one, even from another metric. Prometheus does
+        // the same, and the type decides how le and quantile values are formatted.
         var type = sample.Type == MetricType.Unknown ? sample.TypeAbove : sample.Type;
         while (problem.Length == 0 && reader.TryRead()) problem = Read(reader.Name, reader.Value, type);
         if (reader.Problem.Length > 0) problem = reader.Problem;
@@ -63,7 +63,8 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         var before = _labels.Count < _last.Count ? _last[_labels.Count] : default;
         var label = new Label(TextOf(name, before.Name), TextOf(value, before.Value));
         if (IndexOf(label.Name) >= 0) return $"the label {label.Name} occurs twice";
-        // Prometheus normalizes bounds in all formats, so that a series keeps its identity when the format changes.
+        // Normalize le and quantile values as Prometheus does, so that a series keeps its identity when the exposition
+        // format changes.
         if ((label.Name == "le" && type is MetricType.Histogram or MetricType.GaugeHistogram)
             || (label.Name == "quantile" && type == MetricType.Summary))
         {
@@ -89,7 +90,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
     {
         if (double.IsNaN(number)) return "NaN";
         if (double.IsInfinity(number)) return number > 0 ? "+Inf" : "-Inf";
-        if (number == 0) return "0.0"; // also -0
+        if (number == 0) return "0.0"; // includes negative zero
         var bound = GoNumber.Shortest(number, plainMax: 6);
         return bound.AsSpan().IndexOfAny('.', 'e') < 0 ? bound + ".0" : bound;
     }

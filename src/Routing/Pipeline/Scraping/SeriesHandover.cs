@@ -26,7 +26,8 @@ internal sealed class SeriesHandover
     /// <summary>Notes that a target has just sent a sample of the series.</summary>
     public void Claim(LabelSet series)
     {
-        if (_offers.ContainsKey(series)) _offers.TryRemove(series, out _); // the lookup takes no lock
+        // check first, because a lookup takes no lock and a removal does
+        if (_offers.ContainsKey(series)) _offers.TryRemove(series, out _);
     }
 
     /// <returns>The series of the offer that no target has claimed.</returns>

@@ -41,7 +41,7 @@ internal sealed class SeriesTable
     private readonly long _seed = Random.Shared.NextInt64();
     private KnownSeries[] _series = new KnownSeries[SeriesAtFirst];
     private int[] _buckets = NewBuckets(SeriesAtFirst);
-    private int _expected; // a target lists its series in the same order each time
+    private int _expected; // the index to try first, because a target lists its series in the same order each time
 
     public int Count { get; private set; }
 
@@ -66,8 +66,8 @@ internal sealed class SeriesTable
         _buckets = NewBuckets(SeriesAtFirst);
         foreach (ref readonly var known in before)
         {
-            if (known.Scrape < oldest) continue; // also drops aliases with another label order
-            var at = Add(known.Hash); // first, because Add may replace the array
+            if (known.Scrape < oldest) continue; // also drops duplicates that only differ in label order
+            var at = Add(known.Hash); // a separate statement, because Add may replace _series
             ref var kept = ref _series[at];
             (kept.Labels, kept.Scrape, kept.Exemplars, kept.IsLive) =
                 (known.Labels, known.Scrape, known.Exemplars, known.IsLive);

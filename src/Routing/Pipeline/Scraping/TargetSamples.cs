@@ -36,7 +36,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// about 300 bytes.</summary>
     public const int SamplesMax = 1_000_000;
 
-    /// <summary>This many samples take 80 KB, which keeps a batch off the large object heap.</summary>
+    /// <summary>The most samples in one batch. They take 80 KB, which keeps the batch off the large object
+    /// heap.</summary>
     private const int BatchSamplesMax = 2048;
 
     /// <summary>A series that returns within this many scrapes, as happens behind a load balancer, keeps its cached
@@ -51,8 +52,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// later samples out of order.</summary>
     private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
 
-    /// <summary>No backend accepts samples older than this, and a single one can get a whole request
-    /// rejected.</summary>
+    /// <summary>The maximum age of a sample's timestamp. Older samples are skipped, because backends reject them, and
+    /// one can get a whole request rejected.</summary>
     private static readonly TimeSpan BehindMax = TimeSpan.FromDays(30);
 
     private readonly SeriesTable _table = new();
@@ -60,14 +61,15 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private readonly Dictionary<string, LabelSet> _reports = new(StringComparer.Ordinal);
     private readonly List<int> _appeared = [];
     private List<SampleBatch> _batches = [];
-    private Dictionary<LabelSet, int>? _places; // indexes by labels; null unless the scrape has new series
+    private Dictionary<LabelSet, int>? _places; // table indexes by labels, built only if the scrape has new series
     private ScrapeCounts _counts;
     private long _now;
-    private long _before = rules.StartsAfter; // time of the previous scrape; no sample may be older
+    // the time of the previous scrape; a zero for a counter's start must be later
+    private long _before = rules.StartsAfter;
     private int _scrape;
     private int _live;
     private int _liveSeen;
-    private int _pageSeries; // the number of series in the last successful scrape
+    private int _pageSeries; // the number of kept and dropped samples in the last successful scrape
 
     /// <summary>The number of series whose labels are cached, including those that ended recently.</summary>
     public int SeriesKnown => _table.Count;
@@ -99,7 +101,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     public bool Add(in ExposedSample sample)
     {
         _counts.Scraped++;
-        if (HasTooMany) return true; // keep counting for the report
+        if (HasTooMany) return true; // past the limit, samples are only counted for the report
         var at = _table.Find(sample.Series);
         if (_table.All[at].Labels is null && !TryAddSeries(at, sample)) return false;
         at = _table.All[at].First;
@@ -147,7 +149,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         if (_liveSeen < _live) MarkStale(except: _scrape);
         _live = _liveSeen + _appeared.Count;
         _counts.SeriesAdded = _appeared.Count;
-        // The labels of series that come and go are cached for a while, but not forever.
+        // Evict the cached labels of absent series: at once if the table has grown too large, or else every few
+        // scrapes.
         _pageSeries = _counts.Kept + _counts.Dropped;
         if (_table.Count > 2 * _pageSeries + 1024) _table.Compact(_scrape);
         else if (_scrape % AbsentScrapesMax == 0) ForgetAbsent();
@@ -163,7 +166,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _appeared.Clear();
         if (_live > 0) MarkStale(except: -1);
         _live = 0;
-        // A target that exceeds sample_limit with new series each time must not pile them up.
+        // Clear the table if it has grown too large, as when a target exceeds sample_limit with new series each time.
         var seriesMax = 2 * (_pageSeries + _counts.Kept + _counts.Dropped) + 1024;
         if (_table.Count > Math.Min(seriesMax, SamplesMax)) _table.Compact(int.MaxValue);
         return _counts with { Kept = 0, SeriesAdded = 0 };
@@ -231,7 +234,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     {
         var oldest = _scrape - AbsentScrapesMax;
         var absent = 0;
-        // An alias with another label order never gets a scrape number, and does not count as absent.
+        // Entries that only repeat a series with another label order have the scrape number 0, and do not count as
+        // absent.
         foreach (ref readonly var known in _table.All)
             if (known.Scrape > 0 && known.Scrape < oldest) absent++;
         if (absent > _table.Count / AbsentPart) _table.Compact(oldest);

@@ -61,8 +61,8 @@ internal sealed class KeywordScan
         return isAny;
     }
 
-    /// <summary>Assigns a class to each byte of the keywords, and returns the number of classes. All other bytes share
-    /// class 0.</summary>
+    /// <summary>Assigns a class to each byte of the keywords, and returns the number of classes. An upper-case ASCII
+    /// letter has the class of its lower-case form. The remaining bytes share class 0.</summary>
     private int Classify(IEnumerable<byte> bytes)
     {
         var count = 1;

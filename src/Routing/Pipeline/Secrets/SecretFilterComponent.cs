@@ -80,14 +80,14 @@ public sealed class SecretFilterComponent(IComponentHost host, Func<string, byte
     private IReadOnlyList<ILogsReceiver> _receivers = [];
     private volatile RuleSource? _source;
 
-    /// <summary>By default, files never change.</summary>
+    /// <summary>Returns the current version of a file, to detect changes. The default reports no changes.</summary>
     internal Func<string, FileVersion> GetFileVersion { get; init; } = _ => default;
 
     private FileUpdates<SecretFinder> Updates => field ??= new(Time, Publish);
 
     public ILogsInlet Open()
     {
-        // Sources open inlets from their own threads.
+        // Lock the shared generator, because sources open inlets from their own threads.
         lock (random)
         {
             return new SecretFilterInlet(

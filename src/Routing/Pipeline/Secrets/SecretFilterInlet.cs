@@ -78,7 +78,7 @@ internal sealed class SecretFilterInlet(
         var secret = batch.Bytes.Slice(original + found.Start, found.Length).ToArray();
         var rule = current.Finder.Rules[found.Rule];
         var at = batch.Line(batch[index]).IndexOf(secret);
-        if (at < 0) return; // it was part of a secret that is already replaced
+        if (at < 0) return; // this secret was part of another one that is already replaced
         var placeholder = current.Placeholder.For(rule.Id, secret);
         var (start, kept) = (batch.BytesUsed, 0);
         while (at >= 0)

@@ -9,7 +9,8 @@ internal static class SecretMask
 {
     public const string Placeholder = "***";
 
-    /// <summary>Endings of names that do not occur in sentences such as "invalid token: expired".</summary>
+    /// <summary>Matches the endings of names that clearly denote a secret, unlike the plain word in "invalid token:
+    /// expired".</summary>
     private const string CertainName =
         @"passw(?:or)?d|passphrase|(?:api|access|private|secret|account)[_-]?key|[\w-](?:token|secret)";
 
@@ -69,10 +70,10 @@ internal static class SecretMask
         $@"<[\w:.-]*{Name}(?: [^<>\n]*)?>([^<\n]+)(?:</|…)",
         @"\bbearer +([\w.~+/=-]*[\d._-][\w.~+/=-]{4,}|\w{16,})",
         @":\\?/\\?/[^\s/:""']*:([^\s/""']+)@",
-        // Truncation can remove the @ after a password.
+        // A password in a URL that was truncated before its @.
         @"://[^\s/:@""'\[]*:(\d*[a-z][^\s/@""'…]*)(?:…|\z)",
 
-        // Command lines and SQL.
+        // Passwords in command lines and SQL statements.
         $@"(?:--[\w-]*{Name}|[ ""']-{Name})(?:\\?[""'], *| +)\\?[""']([^-""'\\\n][^""'\\\n]*)",
         $@"[ ""'](?:-(?:storepass|keypass|password)|--requirepass){Gap}({Argument})",
         $@"\b(?:mysql\w*|mariadb|7z\w?|sshpass){Arguments}(?-i:-p)(?:\\?[""'])?([^\s""'\\,\]][^\s""'\\]*)",
@@ -84,13 +85,14 @@ internal static class SecretMask
         $@"-pass(?:in|out)?{Gap}pass:({Argument})",
         @"(?:identified (?:with \w+ )?by|\bpassword) \\?'([^'\\\n]+)",
 
-        // Data source names without a scheme, as in Go and Oracle, and with a key in the place of the user.
+        // Passwords in data source names without a scheme, as in Go and Oracle, and URLs with a key in place of the
+        // user.
         @"\w:([^\s""']+)@(?:(?:tcp[46]?|unix)?\(|/\w)",
         @"(?:^|[\s""'=])[\w.-]+:([^\s""'/]+)@[\w.-]+:\d{2,5}\b",
         @"(?:jdbc:oracle:\w+:|\b(?:sqlplus|expdp|impdp) (?:-\w+ )*)\w+/([^\s@""']+)",
         @"://(\w{20,})@",
 
-        // Paths that are the credential. Some clients print a path without its host.
+        // URL paths that are credentials, such as webhooks. The host is not required, because some clients omit it.
         @"/(?:services|workflows|triggers)/(?-i:T[A-Z0-9]{8,})/([\w/]+)",
         @"/bot\d+(?::|%3A)([\w-]+)",
         @"/webhooks/\d{15,}/([\w-]+)",

@@ -47,7 +47,7 @@ internal static class SecretRuleFile
         try
         {
             var file = TomlSerializer.Deserialize<TomlTable>(text)!;
-            SyntaxParser.ParseStrict(text); // only this parser rejects duplicate keys
+            SyntaxParser.ParseStrict(text); // parse again, because only this parser rejects duplicate keys
             return file;
         }
         catch (TomlException wrong)
@@ -56,7 +56,7 @@ internal static class SecretRuleFile
             var hint = reason.Contains("escape", StringComparison.Ordinal) ? "; enclose patterns in ''' … '''" : "";
             throw new SecretRuleException(wrong.Line is { } line ? $"line {line}: {reason}{hint}" : reason);
         }
-        // thrown by the library while it formats an error about an invalid character
+        // The TOML library throws this while it formats an error about an invalid character.
         catch (ArgumentOutOfRangeException)
         {
             throw new SecretRuleException("a string ends in a backslash, or has an invalid escape sequence");
@@ -97,7 +97,7 @@ internal static class SecretRuleFile
         var patterns = Texts(table, "regexes").Select(regex => Compile(regex, owner)).ToList();
         var words = Texts(table, "stopwords");
         var needsAll = Text(table, "condition")?.ToUpperInvariant() is "AND" or "&&";
-        // Lines have no path and no commit.
+        // Ignore an allowlist that also requires a path or a commit, because log lines have neither.
         var isAboutFiles = needsAll && (table.ContainsKey("paths") || table.ContainsKey("commits"));
         if (isAboutFiles || patterns.Count + words.Count == 0) return null;
         var target = Text(table, "regexTarget") switch
@@ -115,7 +115,8 @@ internal static class SecretRuleFile
         GoRegex.TryCompile(pattern, out var regex, out var error)
             ? regex : throw new SecretRuleException($"{owner}: {error}");
 
-    // Gitleaks' older format has one table, and the newer one has a list of tables.
+    // Returns the allowlists of a table: the single "allowlist" of Gitleaks' older format, and the newer list
+    // "allowlists".
     private static IEnumerable<TomlTable> Exceptions(TomlTable table)
     {
         if (Table(table, "allowlist") is { } one) yield return one;

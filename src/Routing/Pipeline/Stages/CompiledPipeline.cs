@@ -87,7 +87,7 @@ public sealed class PipelineInstance
         return entries.Count;
     }
 
-    /// <summary>Takes over entries that pass all stages ahead of the next batch, with their extracted values.</summary>
+    /// <summary>Queues entries, with their extracted values, to pass all stages ahead of the next batch.</summary>
     internal void Prepend(HeldEntry[] entries) => _prepended = entries;
 
     /// <summary>Runs the stages over the batch, in place.</summary>
@@ -98,7 +98,8 @@ public sealed class PipelineInstance
     public TimeSpan Run(LogBatch lines, long now, long elapsed, bool ending) =>
         Run(lines, now, elapsed, silence: elapsed, ending);
 
-    /// <param name="silence">See <see cref="StageBatch.Silence"/>.</param>
+    /// <param name="silence">The clock by which held lines time out, in nanoseconds: see
+    /// <see cref="StageBatch.Silence"/>.</param>
     internal TimeSpan Run(LogBatch lines, long now, long elapsed, long silence, bool ending)
     {
         if (_stages.Count == 0 && _prepended is null) return TimeSpan.Zero;

@@ -109,7 +109,8 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
         if (!CriLine.TryParse(line, out var parsed)) return CriFlag.None;
 
         var isTimed = _times.TryParse(line[..parsed.TimeLength], out var time);
-        // Without a time and flags, it is a sentence such as "Redirecting stdout to a file".
+        // Without a valid time and without flags, the line is not in CRI format, but a sentence such as "Redirecting
+        // stdout to a file".
         if (!isTimed && parsed.FlagsLength == 0) return CriFlag.None;
         var start = target.LineStart;
         batch.Set(entry, plan.Time, ExtractedValue.Text(start, parsed.TimeLength));

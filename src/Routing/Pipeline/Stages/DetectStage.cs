@@ -34,8 +34,8 @@ public sealed record DetectOptions : IStageOptions, IValidated
 /// <param name="levelSlot">Null if the level is not extracted.</param>
 internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
 {
-    /// <summary>Nanoseconds of silence after which a held entry is complete. A logger writes a trace at once, and the
-    /// last plain line of every stream waits this long.</summary>
+    /// <summary>Nanoseconds of silence after which a held entry is complete. It is short, because loggers write a stack
+    /// trace at once, and a stream's last line may be delayed this long.</summary>
     public const long WaitMax = 1_000_000_000;
 
     private const int None = -1;
@@ -167,7 +167,7 @@ internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
             stream.Text.AppendLine(batch.Lines.Line(first));
         }
 
-        // stage.docker leaves the line break at the end of each line.
+        // Add a line break, unless both texts already end with one, as they do after stage.docker.
         var text = batch.Lines.Line(line);
         if (text is not [.., (byte)'\n'] || stream.Text.Line is not [.., (byte)'\n']) stream.Text.AppendLine("\n"u8);
         stream.Text.AppendLine(text);
@@ -276,7 +276,8 @@ internal sealed class DetectStage(bool joins, int? levelSlot) : HoldingStage
 
         public LineLevel? LabelLevel { get; } = LineLevels.OfStream(labels);
 
-        /// <summary>The held entry; during a batch, the text of the open one if <see cref="IsCopied"/>.</summary>
+        /// <summary>The stream's held entry. During a batch, if <see cref="IsCopied"/> is set, it has the joined text
+        /// of the entry that is still open.</summary>
         public HeldEntry Text { get; } = text;
 
         /// <summary>The level of the open or held entry.</summary>

@@ -22,7 +22,8 @@ public sealed record DockerOptions : IStageOptions
 
 /// <summary>Replaces the line with the field <c>log</c>, sets the timestamp from <c>time</c>, and makes <c>stream</c> a
 /// label. Parts of a line that Docker has split are not joined.</summary>
-/// <remarks>The stage also gets the JSON lines of applications, which must keep their text and their label.</remarks>
+/// <remarks>Lines that are an application's own JSON, and not Docker records, keep their text and their <c>stream</c>
+/// label.</remarks>
 internal sealed class DockerStage(
     int output, int stream, int timestamp, bool parsesAnyJson, LabelTransitions label, Metric failed) : Stage
 {
@@ -64,7 +65,8 @@ internal sealed class DockerStage(
         var time = Take(batch, line, tokens[Time]);
         batch.Set(entry, output, log);
         batch.Set(entry, timestamp, time);
-        // Alloy extracts an empty stream, with which a later stage.labels would remove the label.
+        // An empty stream field does not replace an existing value, unlike in Alloy, because a later stage.labels would
+        // then remove the label.
         if (parsesAnyJson || name.Length > 0 || !batch.Get(entry, stream).HasText) batch.Set(entry, stream, name);
 
         ref var target = ref batch.Lines[entry];
@@ -72,7 +74,8 @@ internal sealed class DockerStage(
         var isTimed = times.TryParse(batch.Text(time), out var at);
         if (isTimed) target.Timestamp = at;
 
-        // Promtail would also replace an application's line by its number, object or empty text under "log".
+        // Keep an application's own JSON line if its "log" field is a number, an object or empty. Promtail would
+        // replace the line with that field.
         var isWholeRecord = isTimed && name.Length > 0;
         if (tokens[Log].Kind != JsonTokenKind.String || (log.Length == 0 && !isWholeRecord)) return;
         target.LineStart = log.Start;

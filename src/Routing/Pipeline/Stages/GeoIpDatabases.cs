@@ -29,7 +29,8 @@ internal sealed class GeoIpDatabases(StageProcess process, GeoIpDatabases? inUse
         {
             if (!MaxMindDatabase.TryOpen(StageCompiler.ReadFile(process, path), out var database, out var error))
                 throw new ComponentException($"stage.geoip: {path}: {error}");
-            // scp and rsync --inplace do not truncate first, so a stalled copy still ends in valid metadata.
+            // Check a changed file for consistency. scp and rsync --inplace do not truncate first, so a half-copied
+            // file still ends in valid metadata.
             if (loaded is not null && !database.IsConsistent() && loaded.IsConsistent())
                 throw new ComponentException($"stage.geoip: {path}: its search tree does not match its data");
             return database;

@@ -66,7 +66,7 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
             if (path is not null) lookups.Add((compiler.Slots.Add(name), path));
         }
 
-        // Promtail has no db_type "country".
+        // "auto" sets labels only for the database types that Promtail has, which excludes "country".
         var isAutomatic = SetLabels == "auto" && Kind is "city" or "asn";
         if (isAutomatic && compiler.OmitsGeoIpLabels) compiler.Notes.Add(ComponentFaults.GeoIpLabelsOff.Create());
         var setsLabels = SetLabels == "always" || (isAutomatic && !compiler.OmitsGeoIpLabels);

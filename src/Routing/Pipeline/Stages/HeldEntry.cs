@@ -185,7 +185,8 @@ internal sealed class HeldEntry
             batch.Set(index, slot, _values[slot] with { Start = _values[slot].Start + rest });
         foreach (var (start, length, value) in _names)
         {
-            // A decoded entry also names absent values, which only a slot can express.
+            // Skip an absent value whose name has no slot. An entry decoded from the spool lists such values, but only
+            // a slot can express absence.
             if (value.Exists || batch.Slots.TryFind(_rest.AsSpan(start, length), out _))
                 batch.SetNamed(index, start + rest, length, value with { Start = value.Start + rest });
         }

@@ -9,7 +9,7 @@ namespace Weir.Routing.Pipeline.Stages;
 internal readonly record struct HolderKey(string Component, int Route);
 
 /// <summary>Where a stored entry was held.</summary>
-/// <param name="Arrival">See <see cref="IBatch.Arrival"/>.</param>
+/// <param name="Arrival">The outcome under which the ledger counts the entry: see <see cref="IBatch.Arrival"/>.</param>
 /// <param name="Place">The <see cref="HoldingPlace.Before"/> of the stage that held the entry.</param>
 internal readonly record struct HeldHeader(HolderKey Holder, string Arrival, ulong Place);
 

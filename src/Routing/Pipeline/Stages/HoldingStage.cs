@@ -9,7 +9,8 @@ internal abstract class HoldingStage : Stage
     /// line. The stage still owns them.</summary>
     public abstract void ListHeld(List<HeldEntry> entries);
 
-    /// <summary>Takes over an entry that an earlier instance held. Its wait starts again.</summary>
+    /// <summary>Takes over an entry that an earlier instance of the stage held. The entry's timeout starts
+    /// again.</summary>
     /// <param name="silence">The current <see cref="StageBatch.Silence"/>.</param>
     /// <returns>False if the stage already has an entry of that stream.</returns>
     public abstract bool TryResume(HeldEntry entry, long silence);

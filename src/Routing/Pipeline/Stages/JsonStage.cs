@@ -82,7 +82,8 @@ public sealed record JsonOptions : IStageOptions, IValidated
 }
 
 /// <param name="Source">Slot to read, -1 for the line.</param>
-/// <param name="Plain">Slot and token of each key or dotted path.</param>
+/// <param name="Plain">For each expression that is a plain key or dotted path: its slot, and the index of its token in
+/// the scanner's result.</param>
 /// <param name="Searches">The expressions that need the JMESPath evaluator, because they are not plain key
 /// paths.</param>
 /// <param name="Keys">Which top-level keys to extract under their own names; null for none.</param>
@@ -133,7 +134,7 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
     /// <summary>Evaluates the JMESPath expressions. If one fails, its extracted value is left unchanged.</summary>
     private void Search(StageBatch batch, int entry, ExtractedValue input)
     {
-        // The parser of expressions rejects the raw control characters that the scanner lets pass in a string.
+        // Rewrite JSON that has raw control characters in canonical form, because the JMESPath evaluator rejects them.
         if (batch.Text(input).TrimEnd("\r\n"u8).ContainsAnyInRange((byte)0, (byte)0x1F))
             input = JsonValues.Container(batch, input.Start, input.Length);
         var result = new ArrayBufferWriter<byte>();
@@ -162,7 +163,7 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
         var at = 0;
         while (true)
         {
-            // The arena may have moved since the last member.
+            // Create a new scanner for each member, because extracting a value may move the arena.
             var members = new JsonScanner(batch.Text(input), []) { Offset = at };
             if (!members.TryMember(out var key, out var value)) return;
             at = members.Offset;

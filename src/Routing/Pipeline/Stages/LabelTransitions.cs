@@ -15,11 +15,11 @@ public sealed class LabelTransitions(LabelSets sets, string name)
     /// label while it is empty.</summary>
     public const int PlacesMax = 1024;
 
-    // With this size, a thousand tenants hit the cache nine times in ten.
+    // The number of slots after the table has grown. With it, a thousand tenants hit the cache nine times in ten.
     private const int GrownPlacesMax = 8 * PlacesMax;
 
     private Transition?[] _places = new Transition?[PlacesMax];
-    private int _clashes; // approximate, because it is not synchronized
+    private int _clashes; // the number of replaced transitions; approximate, because it is not synchronized
 
     public string Name { get; } = name;
 

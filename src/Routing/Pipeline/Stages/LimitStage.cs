@@ -100,7 +100,8 @@ internal sealed class TokenBucket(double rate, int burst)
         if (_at != long.MinValue) _tokens += (now - _at) / 1e9 * rate;
         _at = now;
         if (_tokens <= burst) return;
-        // The credit expires while the bucket is full.
+        // Tokens beyond the burst size reduce the credit (the allowed debt), so that it expires while the bucket is
+        // full.
         _credit = Math.Max(0, _credit - (_tokens - burst));
         _tokens = burst;
     }
@@ -179,7 +180,7 @@ internal sealed class LabelLimitStage(string label, double rate, int burst, int 
         if (_values.TryGetValue(value, out var known)) return known;
         if (_values.Count >= valuesMax)
         {
-            // The values come from log lines, so the metric's series must be limited too.
+            // Remove the metric series of the forgotten values too, because label values from log lines are unbounded.
             foreach (var forgotten in _values.Keys) compiler.ForgetDroppedByLabel(label, forgotten);
             _values.Clear();
         }

@@ -54,7 +54,8 @@ internal sealed class LogfmtStage(int source, (byte[] Key, int Slot)[] keys, GoR
         foreach (var entry in batch.Live)
         {
             if (!batch.TryInput(entry, source, out var input)) continue;
-            // Unescaping never makes a value longer, so after this the arena does not move while the line is read.
+            // Reserve room for all unescaped values first, so that the arena does not move while the line is read.
+            // Unescaping never makes a value longer.
             batch.Lines.Reserve(input.Length);
             if (!TryExtract(batch, entry, input.Start, batch.Text(input))) malformed++;
         }

@@ -12,7 +12,7 @@ public sealed record LuhnOptions : IStageOptions, IValidated
 {
     private const string DefaultReplacement = "**REDACTED**";
 
-    // The shortest card numbers.
+    // The number of digits of the shortest payment card numbers.
     private const int DefaultLengthMin = 13;
 
     /// <summary>Text that replaces the number.</summary>

@@ -100,7 +100,7 @@ internal sealed class MetricsStage(MetricRule[] rules) : Stage
             return true;
         }
 
-        // A counter never falls.
+        // Reject a negative amount for a counter, which must never decrease.
         return MetricValues.TryParse(batch.Text(value), out amount)
             && (amount >= 0 || rule.Metric.Kind != MetricKind.Counter);
     }

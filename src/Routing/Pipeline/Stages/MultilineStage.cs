@@ -176,7 +176,7 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
     {
         if (block.Lines == 0) return;
         _heldBytes -= block.Head.LineLength;
-        // The block keeps its time, labels and values, because more continuation lines may follow.
+        // RestoreLine keeps the block's time, labels and values, because more continuation lines may follow.
         batch.Emit(block.Head.RestoreLine(batch, order));
         block.Lines = 0;
         _open--;

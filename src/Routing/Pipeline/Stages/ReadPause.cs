@@ -13,8 +13,9 @@ internal sealed class ReadPause
     /// a file, and a late wakeup.</summary>
     public const long LengthMax = UnixNanoseconds.PerSecond * 3 / 4;
 
-    /// <summary>Up to this gap, a batch may have waited for one read tick, because a silent connection stays on the
-    /// tick schedule for three more seconds. Later lines are read at once.</summary>
+    /// <summary>After a gap between <see cref="LengthMax"/> and this, the pause counts as one
+    /// <see cref="ReadTick.Interval"/>, because a silent connection is polled at that interval for three more seconds.
+    /// After a longer gap, lines are read at once.</summary>
     public const long QuietTime = UnixNanoseconds.PerSecond * 7 / 2;
 
     private long? _readAt;
@@ -26,7 +27,8 @@ internal sealed class ReadPause
     public void NoteBatch(LogBatch batch, long elapsed)
     {
         Length = 0;
-        // A sender that waits for its response is never paused.
+        // There is no pause for an empty batch, or for a sender that waits for its response, whose lines are read at
+        // once.
         if (batch.Count == 0 || batch.Checkpoint is { IsAwaited: true }) return;
         var gap = elapsed - _readAt ?? long.MaxValue;
         _readAt = elapsed;

@@ -29,7 +29,7 @@ internal sealed class SamplingStage(double rate, Random random, Random seeds, Dr
 {
     public override Stage Instantiate()
     {
-        // Sources open inlets from their own threads.
+        // Lock the shared generator, because sources open inlets from their own threads.
         lock (seeds) return new SamplingStage(rate, new Random(seeds.Next()), seeds, dropped);
     }
 

@@ -23,7 +23,7 @@ public delegate byte[] FileReader(string path);
 /// <param name="Variable">Returns an environment variable, or null if it is not set.</param>
 public sealed record StageProcess(FileReader Files, Func<string, string?> Variable)
 {
-    /// <summary>By default, files never change.</summary>
+    /// <summary>Returns the current version of a file, to detect changes. The default reports no changes.</summary>
     internal Func<string, FileVersion> GetFileVersion { get; init; } = _ => default;
 
     /// <summary>If true, <c>stage.geoip</c> sets no labels with <c>set_labels = "auto"</c>.</summary>
@@ -51,7 +51,7 @@ public sealed class StageCompiler(
 
     public StageMetrics Metrics { get; } = new(events.Metrics);
 
-    /// <summary>The source of other generators' seeds.</summary>
+    /// <summary>The random generator from which stages seed their own generators.</summary>
     public Random Random { get; } = random;
 
     /// <summary>The compiled rate limits that apply backpressure.</summary>
@@ -130,7 +130,8 @@ public sealed class StageCompiler(
                 $"stage.metrics: the metric {name} is defined twice, with different types; rename one");
         }
 
-        // The streams of two stage.match blocks can have different buckets.
+        // Match by buckets as well as name, because two stage.match blocks can define one histogram with different
+        // buckets.
         var known = _streamMetrics.Find(metric => metric.Name == name && metric.Bounds.SequenceEqual(bounds));
         if (known is null)
         {

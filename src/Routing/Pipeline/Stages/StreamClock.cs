@@ -10,20 +10,20 @@ internal sealed class StreamClock
     /// <summary>The number of distinct times that are remembered, which takes 256 bytes.</summary>
     public const int TimesMax = 16;
 
-    // The range of offsets, in nanoseconds, for a time that may have been forgotten. They are above the offsets that
-    // the time got at first, and stay within its millisecond.
+    // A repeated timestamp that may have been evicted gets an offset from this range, in nanoseconds. The range is
+    // above the offsets of its earlier entries, and stays within the millisecond.
     private const int ResumeOffsetMin = 100_000;
     private const int ResumeOffsets = 800_000;
 
-    // A stream counts as failing after 2000 failures in a row, or after 10 that span 10 s. A stack trace is shorter
-    // than the first limit, and arrives faster than the second.
+    // A stream's timestamps count as unparsable after 2000 failures in a row, or after 10 that span 10 s. A stack trace
+    // has fewer lines than the first limit, and arrives faster than the second.
     private const int FailuresSlowMin = 10, FailuresFastMin = 2000;
     private const long FailingTimeMin = 10 * UnixNanoseconds.PerSecond;
 
     private long _failures;
     private long _failingSince;
     private Times _parsed;
-    private Times _assigned; // the last timestamp that was given out for each time
+    private Times _assigned; // for each time in _parsed, the last timestamp that was assigned
     private long _added;
     private long _entries;
     private int _current;
@@ -45,7 +45,8 @@ internal sealed class StreamClock
             return AssignNext();
         }
 
-        // No time can have used more offsets than the stream has had entries, so that count is an unused offset.
+        // If the time may have been seen and evicted, add an offset based on the stream's entry count, which exceeds
+        // any offset that the time got before.
         var offset = isDistinct && MayBeForgotten(time) ? ResumeOffsetMin + _entries % ResumeOffsets : 0;
         Add(time);
         _entries++;
@@ -54,7 +55,8 @@ internal sealed class StreamClock
 
     /// <summary>Counts an entry whose time cannot be read.</summary>
     /// <param name="now">Unix nanoseconds.</param>
-    /// <returns>Whether the failures in a row are more than the lines of one multi-line entry.</returns>
+    /// <returns>Whether there were too many failures in a row to be the continuation lines of one multiline
+    /// entry.</returns>
     public bool CountFailure(long now)
     {
         if (_failures++ == 0) _failingSince = now;

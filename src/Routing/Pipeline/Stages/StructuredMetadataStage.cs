@@ -90,7 +90,8 @@ internal sealed class StructuredMetadataStage(
 
 /// <summary>Promtail's variant of the stage: an extracted value wins over a label, and the label is removed only if its
 /// value equals the value that was stored.</summary>
-/// <param name="moves">One cache for each source.</param>
+/// <param name="moves">For each element of <paramref name="sources"/>, a cache of the label that it moves out of a
+/// label set.</param>
 internal sealed class DifferingMetadataStage(
     (byte[] Name, int Slot)[] sources, LabelSetAnswers<LabelMove>[] moves) : Stage
 {
