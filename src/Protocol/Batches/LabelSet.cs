@@ -82,8 +82,8 @@ public sealed class LabelSet : IEquatable<LabelSet>
 
     public override int GetHashCode() => (int)Hash;
 
-    /// <summary>The text of <see cref="Stream"/>, but with invalid label names in quotes. This text is part of the keys
-    /// of stored read positions.</summary>
+    /// <summary>The text of <see cref="Stream"/>, but with invalid label names in quotes. Label sets are stored in this
+    /// form, for example with read positions.</summary>
     public override string ToString() => Encoding.UTF8.GetString(
         Array.TrueForAll(_labels, label => LabelText.IsName(label.Name)) ? Stream : RenderStream(quotesNames: true));
 
