@@ -58,7 +58,8 @@ internal sealed class DestinationsFeature : Feature
         return new SymbolPushClient(new LokiPushClient(server with
         {
             ContentType = $"{server.ContentType};proto={endpoint.ProtobufMessage}",
-            // A receiver that only supports remote write 1.0 would accept the body as an empty push.
+            // Require this response header, because a receiver that only supports remote write 1.0 would accept the
+            // body as an empty push.
             ReceiptHeader = "X-Prometheus-Remote-Write-Samples-Written",
         }, endpoint.Client, time));
     }

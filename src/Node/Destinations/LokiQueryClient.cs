@@ -14,7 +14,7 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
 {
     private const int ReadBytes = 64 * 1024;
 
-    // Keeps structured metadata apart from the labels of the stream.
+    // This request header makes Loki return structured metadata separately from the stream's labels.
     private const string FlagsHeader = "X-Loki-Response-Encoding-Flags";
     private const string CategorizeLabels = "categorize-labels";
 

@@ -18,12 +18,13 @@ internal static class OwnStore
     public static LokiServerOptions Authorize(
         LokiServerOptions server, ProxyOptions proxy, IEnumerable<IPEndPoint> listeners, string? token)
     {
-        // The built-in configuration pushes to the listen address, and Kestrel rejects the header "Host: [::]".
+        // Replace [::] with 127.0.0.1: the built-in configuration pushes to the listen address, and Kestrel rejects the
+        // header "Host: [::]".
         if (server.Url.Host == "[::]" && listeners.Contains(new IPEndPoint(IPAddress.IPv6Any, server.Url.Port)))
             server = server with { Url = new UriBuilder(server.Url) { Host = "127.0.0.1" }.Uri };
 
         var url = server.Url;
-        // localhost could also resolve to ::1, where the same port can belong to another process.
+        // Use 127.0.0.1 for localhost, which could also resolve to ::1, where the port can belong to another process.
         var host = url.Host == "localhost" && url.Scheme == Uri.UriSchemeHttp ? "127.0.0.1" : url.Host;
         if (token is null || proxy.Url.Length > 0 || !url.AbsolutePath.StartsWith(ApiPath, StringComparison.Ordinal)
             || server.Headers.Keys.Contains(Header, StringComparer.OrdinalIgnoreCase)

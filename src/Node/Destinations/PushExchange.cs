@@ -83,8 +83,8 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         catch (OperationCanceledException late)
         {
             cancel.ThrowIfCancellationRequested();
-            // Check the body first: the request may have used another connection than the one that was still being
-            // opened for it.
+            // If sending the body has begun, report a plain timeout even if a connection attempt is still pending: the
+            // request may have used another connection.
             if (content.HasBegun) return Failed(content, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
             var proxy = FailureText.Find<UnconnectedException>(late)?.Proxy;
             return Failed(content, AddIgnoredProxy(FailureText.AddStep(_server.TimedOut, late))) with

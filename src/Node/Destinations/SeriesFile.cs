@@ -9,7 +9,8 @@ namespace Weir.Node.Destinations;
 /// <seealso href="docs/formats/known-series.md"/>
 internal sealed class SeriesFile(string storage, string component) : ISeriesFile
 {
-    /// <summary>Leaves room for the suffix of the temporary file, within Linux's 255 bytes.</summary>
+    /// <summary>The limit on the escaped component name in the file name. It leaves room for suffixes within Linux's
+    /// limit of 255 bytes.</summary>
     private const int NameLengthMax = 200;
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;

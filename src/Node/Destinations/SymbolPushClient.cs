@@ -24,7 +24,7 @@ public sealed class SymbolPushClient(IPushClient next) : IPushClient
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
         Func<bool>? mayLeave = null)
     {
-        // The conversion would drop the padding.
+        // Send the padded probe request unconverted, because the conversion would drop its padding.
         if (ReferenceEquals(body, PaddedPush.Pieces)) return await next.PushAsync(body, tenant, cancel, mayLeave);
         if (!_idle.TryTake(out var encoder)) encoder = new Encoder();
         try

@@ -19,8 +19,8 @@ internal sealed class DatabaseReserve : IDisposable
     /// <summary>Each reserve uses at most one eighth of the free disk space. The rest is for data.</summary>
     private const int FreeShare = 8;
 
-    /// <summary>The minimum chunk size. It exceeds the reserve plus one step of shrinking, so that the database ends
-    /// within the file's last chunk.</summary>
+    /// <summary>The minimum of SQLite's chunk size, by which the file grows and shrinks. It exceeds the reserve plus
+    /// one step of shrinking, so that the database ends within the file's last chunk.</summary>
     private const long ChunkBytesMin = FileBytes * 3 / 2;
 
     private const int LogHeaderBytes = 32;
@@ -44,7 +44,8 @@ internal sealed class DatabaseReserve : IDisposable
     private long _logPages;
     private bool _isLengthKept;
 
-    // After an open with an empty log, SQLite counts the whole file as the database until it shrinks.
+    // The file's length when it was opened. If the log was empty then, SQLite counts the whole file as the database
+    // until it shrinks.
     private long _openedLength;
 
     /// <summary>Opens both files and reserves as much space as the disk has.</summary>
@@ -112,8 +113,9 @@ internal sealed class DatabaseReserve : IDisposable
         KeepLength();
     }
 
-    /// <summary>A checkpoint cuts the file to whole chunks, so the length has to be a multiple of the chunk size. The
-    /// chunks are small, because a transaction that outgrows the reserve extends the file by a whole one.</summary>
+    /// <summary>Chooses the chunk size by which SQLite grows and truncates the file. A checkpoint cuts the file to
+    /// whole chunks, so the length has to be a multiple of the size. Chunks are small, because a transaction that
+    /// outgrows the reserve adds a whole one.</summary>
     public static int ChooseChunkSize(long length, long pageBytes)
     {
         var pages = (length + pageBytes - 1) / pageBytes;
@@ -137,7 +139,7 @@ internal sealed class DatabaseReserve : IDisposable
 
     private bool IsAmple => _databaseTo - _needed >= FileBytes / 2;
 
-    /// <returns>Bytes of the database, with the pages in its log.</returns>
+    /// <returns>The size of the database in bytes, including pages that are still in the write-ahead log.</returns>
     private long Measure()
     {
         _pages.Step();

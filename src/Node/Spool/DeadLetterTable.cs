@@ -26,8 +26,8 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
             + $"SELECT tenant FROM dead_letters GROUP BY tenant ORDER BY sum(length(body) + {RowBytes}) DESC LIMIT 1"
             + ") ORDER BY id LIMIT 1");
 
-    // A tenant at its series limit adds letters with every scrape, for days. Only the text before the first label value
-    // counts, because a value can contain any words.
+    // Finds the oldest letter rejected for a series limit. These are evicted first, because a tenant at its limit adds
+    // letters with every scrape. Label values in the error text are not searched: they can contain any words.
     private readonly SqliteStatement _oldestAtSeriesLimit = database.Prepare("""
         SELECT id FROM dead_letters WHERE substr(detail, 1, instr(detail || '="', '="')) LIKE '%series limit%'
         ORDER BY id LIMIT 1

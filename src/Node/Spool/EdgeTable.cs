@@ -7,12 +7,13 @@ namespace Weir.Node.Spool;
 /// <param name="Since">See <see cref="StreamCounts.EdgesSince"/>.</param>
 internal sealed record EdgeSnapshot(Dictionary<StreamHour, StreamEdge> Edges, long Since);
 
-/// <summary>Keeps a <see cref="StreamEdge"/> for each stream and hour that has recently received entries. The edges are
-/// only in memory, so they cost no disk write. Guarded by the spool's lock.</summary>
+/// <summary>Keeps a <see cref="StreamEdge"/>, which describes the newest entries for audits, for each stream and hour
+/// that has recently received entries. The edges are only in memory, so they cost no disk write. Guarded by the spool's
+/// lock.</summary>
 internal sealed class EdgeTable
 {
-    /// <summary>Two per stream, because a stream has an edge in both hours when the hour changes. Uses about 1
-    /// MB.</summary>
+    /// <summary>The most edges that are kept, about 1 MB. Each stream may have two, because it has an edge in both
+    /// hours when the hour changes.</summary>
     private const int EdgesMax = 2 * StreamTable.StreamsMax;
 
     /// <summary>An edge is dropped after it has been idle for one to two times this period.</summary>

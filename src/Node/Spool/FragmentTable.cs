@@ -49,7 +49,7 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
 
     public void Acknowledge(Acknowledgement done, SpoolChange change)
     {
-        // already acknowledged
+        // Do nothing if this endpoint has already acknowledged the fragment.
         if (!TryFind(done.FragmentId, out var row) || !TryRelease(row, done.Endpoint, change)) return;
         ledger.Settle(row.Account, row.Route.Lanes[done.Endpoint].Key, done, row.Entries, row.LineBytes);
         if (done.Outcome is null) ledger.Late.AddDelivered(row.Route.Key, row.StoredAtMs);
@@ -95,7 +95,8 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
             else if (TryRelease(row, lane.Endpoint, change))
             {
                 if (row.Owed > 1 || _copies.IsAcknowledgedByAny(id)) AddCopies(row, -1, change);
-                else _ = TryOwe(row, LaneKey.Unrouted, change); // the last copy is never released
+                // No endpoint would get the fragment, so keep it in the unrouted lane.
+                else _ = TryOwe(row, LaneKey.Unrouted, change);
             }
         }
     }

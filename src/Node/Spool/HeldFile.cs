@@ -30,7 +30,7 @@ internal sealed class HeldFile : IDisposable
     private readonly List<Row> _added = [];
     private readonly List<Row> _removed = [];
     private SafeFileHandle? _file; // created with the first held line
-    private bool _hasResidue; // unreferenced ranges may have content
+    private bool _hasResidue; // true if unused ranges of the file may still hold lines that must be erased
 
     /// <summary>Reads the stored lines, and erases all other content of the file.</summary>
     /// <remarks>The table is not part of the versioned schema, so an older release can still open the spool.</remarks>
@@ -66,7 +66,7 @@ internal sealed class HeldFile : IDisposable
     /// <exception cref="IOException">The disk failed or is full.</exception>
     public void Write(SpoolTransaction transaction)
     {
-        _hasResidue |= _added.Count > 0; // left by a commit that failed
+        _hasResidue |= _added.Count > 0; // records left by a failed commit must be erased
         _added.Clear();
         _removed.Clear();
         foreach (var position in transaction.Positions) Compare(position.Source, position.Held);

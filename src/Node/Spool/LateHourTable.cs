@@ -20,8 +20,8 @@ internal sealed class LateHourTable(SqliteDatabase database)
 {
     private const long MinuteMs = 60_000;
 
-    /// <summary>The size limit of the cache of written rows, with which each row is usually written only once a
-    /// minute.</summary>
+    /// <summary>The most entries in the cache of written rows. The cache avoids writing the same row more than about
+    /// once a minute.</summary>
     private const int WrittenMax = 2 * StreamTable.StreamsMax;
 
     private const string Create =
@@ -84,8 +84,8 @@ internal sealed class LateHourTable(SqliteDatabase database)
             """);
     }
 
-    /// <summary>Reads the rows relevant to deliveries since <paramref name="sinceMs"/>: rows written since then, and
-    /// rows from the hours in which a backlog was read that was delivered since then.</summary>
+    /// <summary>Reads the rows that were written since <paramref name="sinceMs"/>. If a backlog was delivered since
+    /// then, also reads the rows that were written in the hours in which that backlog was stored.</summary>
     public static Dictionary<LateHour, LateDelivery> Read(SqliteDatabase database, long sinceMs)
     {
         var rows = new Dictionary<LateHour, LateDelivery>();

@@ -83,8 +83,8 @@ internal sealed class LedgerReader(string path) : IDisposable
 
     /// <param name="since">The first hour to count. Earlier hours are included if their lines were sent in or after
     /// this hour.</param>
-    /// <param name="commits">The spool's write lock. It is held briefly, so that the counts and the edges reflect the
-    /// same commit.</param>
+    /// <param name="commits">The spool's write lock. It is held briefly, so that the counts in the database and
+    /// <paramref name="edgeTable"/> reflect the same commit.</param>
     public StreamCounts CountStreams(int since, Lock commits, EdgeTable edgeTable, TimeProvider time)
     {
         lock (_reading)
@@ -142,8 +142,8 @@ internal sealed class LedgerReader(string path) : IDisposable
         }
     }
 
-    /// <summary>Call it before the spool's other connections are closed: the last connection
-    /// has to keep the log.</summary>
+    /// <summary>Waits for a running read and prevents new ones. Call it before the spool's other connections close,
+    /// because the last one to close must be the one that preserves the write-ahead log.</summary>
     public void Dispose()
     {
         lock (_reading) _isDisposed = true;

@@ -140,7 +140,8 @@ internal sealed class LedgerTable
         var (destination, from, _) = replaced.Route.Key;
         _streams.Subtract(replaced.Route.Key, replacement.Streams);
 
-        // The lines are counted as "again" instead of "read" if they reached another destination first.
+        // Only the lines booked as "read" move as such. The rest were booked as "again", because they reached another
+        // destination first.
         using var stored = _database
             .Query("SELECT lines FROM ledger WHERE account = ?1 AND destination = ?2 AND tenant = ?3 AND outcome = ?4")
             .Bind(1, account).Bind(2, destination).Bind(3, from).Bind(4, LedgerOutcome.Read);
@@ -210,7 +211,7 @@ internal sealed class LedgerTable
     /// those hours lose their account, and are no longer counted.</summary>
     private void Prune()
     {
-        // The hour in which the period begins is kept too.
+        // Keep one extra hour, because the retention period begins in the middle of an hour.
         for (var until = _hour - HoursMax - 1; ;)
         {
             _database.Execute(

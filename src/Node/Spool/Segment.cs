@@ -13,7 +13,7 @@ internal sealed class Segment(long number, string path, long bytes)
     /// <summary>The number of records that an endpoint still needs.</summary>
     public long Owed { get; set; }
 
-    /// <summary>Bytes of records that left <see cref="Owed"/> since holes were last punched.</summary>
+    /// <summary>The bytes of records that have become unneeded since holes were last punched into the file.</summary>
     public long Freed { get; set; }
 
     /// <summary>The part of <see cref="Bytes"/> that was given back to the file system.</summary>

@@ -12,7 +12,7 @@ internal sealed class SegmentHoles(SegmentStore segments, SpoolIndex index, Spoo
 
     private bool _isSupported = true;
 
-    /// <summary>True when enough was freed to punch holes together with a commit that is durable anyway.</summary>
+    /// <summary>Whether enough space has been freed to punch holes after the next durable commit.</summary>
     public bool IsDue => _isSupported && segments.IsPunchDue;
 
     /// <summary>Bytes that punching holes will free later. Safe to read from any thread.</summary>

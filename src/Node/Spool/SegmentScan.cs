@@ -29,7 +29,7 @@ internal static class SegmentScan
             var rest = file.Span[(offset + 1)..];
             var skip = rest.IndexOf(magic);
             skip = skip < 0 ? rest.Length + 1 : skip + 1;
-            // Holes are zeros, and the rest of a skipped range may be zeros too.
+            // Do not count leading and trailing zeros as unreadable, because punched holes read as zeros.
             unreadable += file.Span.Slice(offset, skip).Trim((byte)0).Length;
             offset += skip;
         }

@@ -58,7 +58,8 @@ internal sealed class SegmentStore : IDisposable
     /// <summary>Like <see cref="Freed"/>, but including the newest file. Safe to read from any thread.</summary>
     public long FreedInAll => Volatile.Read(ref _freed);
 
-    /// <summary>True when as much as a whole segment is free: punching holes is then worth its cost.</summary>
+    /// <summary>Whether <see cref="Freed"/> has reached the maximum size of a segment, which makes punching holes worth
+    /// its cost.</summary>
     public bool IsPunchDue => Freed >= _segmentBytesMax;
 
     public static string NameOf(long number) => number.ToString("D10", CultureInfo.InvariantCulture) + Extension;
@@ -79,7 +80,8 @@ internal sealed class SegmentStore : IDisposable
         }
         catch (IOException fault)
         {
-            // After a failed sync the kernel may drop the pages and report success for the next sync.
+            // Stop using the file unless the disk was only full: after a failed sync, the kernel may drop the pages and
+            // report success for the next sync.
             var isCut = TryCutBack(file, offset);
             if (!isCut || !LinuxFile.IsFull(fault)) Seal();
             throw;

@@ -19,7 +19,7 @@ internal sealed class SpoolBudget(SpoolOptions options, SpoolEvents events)
     public void Measure(long held)
     {
         var wasReduced = IsReduced;
-        // The budget always has room for one commit. If the disk does not, the write fails with a disk-full error.
+        // Never go below the size of one commit. If the disk has less space, the write fails with a disk-full error.
         var share = Math.Max((long)((DiskFree + held) * options.DiskShareMax), SpoolOptions.BytesMin);
         Volatile.Write(ref _bytesMax, Math.Min(options.BytesMax, share));
         if (IsReduced && !wasReduced) events.BudgetReduced(options.BytesMax, BytesMax);

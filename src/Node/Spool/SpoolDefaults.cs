@@ -11,7 +11,7 @@ internal static class SpoolDefaults
     private const string HostNameFileName = "full-host-name"; // since 0.11.0
     private const string Version = "1\n";
 
-    // The index alone is not enough, because it can be lost and rebuilt.
+    // Files that show that a spool has been used. The index alone is not enough, because it can be lost and rebuilt.
     private static readonly string[] SignsOfUse = [SpoolSchema.FileName, FileName, "node-id"];
 
     /// <summary>Call it before the index is created, so that a crash cannot make a new spool look old.</summary>

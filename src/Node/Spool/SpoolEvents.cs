@@ -198,7 +198,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
 
     public void NoteFailed(string fault)
     {
-        // Logged once: on such a disk every commit fails as well.
+        // Log this only once, because on such a disk every commit fails as well.
         if (Interlocked.Exchange(ref _saidNoteFailed, 1) != 0) return;
         log.Write(LogSeverity.Warn, Part,
             "cannot record which pushes are in flight: after a crash, they are resent without a duplicate check",

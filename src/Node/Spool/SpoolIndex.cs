@@ -10,7 +10,7 @@ namespace Weir.Node.Spool;
 /// <remarks>Use it from one thread at a time. <see cref="Find"/> and the counts can be used from any thread.</remarks>
 internal sealed class SpoolIndex
 {
-    /// <summary>Bytes counted for the rows of a fragment.</summary>
+    /// <summary>The estimated size of one fragment's rows in the index, in bytes.</summary>
     public const int RowBytes = 96;
 
     /// <summary>Routes without a backlog are removed once there are at least this many routes. The limit is needed
@@ -256,7 +256,7 @@ internal sealed class SpoolIndex
     private void ForgetIdle()
     {
         Route[] idle = [.. _routes.All.Where(route => route.Lanes.Values.All(lane => lane.Fragments == 0))];
-        // doubling amortizes the cost of scanning all routes
+        // Clean up again when the number of routes has doubled, which amortizes the cost of scanning them.
         _routesMax = Math.Max(RoutesMin, 2 * (_routes.Count - idle.Length));
         try
         {

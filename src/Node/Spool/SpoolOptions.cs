@@ -3,8 +3,8 @@ namespace Weir.Node.Spool;
 /// <summary>Where the spool is and how much it may store.</summary>
 public sealed record SpoolOptions
 {
-    /// <summary>Smallest budget: one commit, which is 4 MiB and the largest fragments that
-    /// builders can have open.</summary>
+    /// <summary>The smallest budget. It fits one commit: 4 MiB, plus the largest fragments that builders can have
+    /// open.</summary>
     public const long BytesMin = 8L << 20;
 
     /// <summary>The default budget. On most hosts it is enough for an outage of several days.</summary>

@@ -61,7 +61,7 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         JOIN fragments ON id = first
         """);
 
-    // A lane's first fragment after an id, and its last one in the same segment.
+    // Selects a lane's first fragment after a given id, and the lane's last fragment in the same segment.
     private readonly SqliteStatement _segmentSpan = database.Prepare(
         """
         SELECT newest.id, oldest.stored_at, newest.stored_at FROM fragments AS oldest, fragments AS newest
@@ -245,11 +245,13 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         }
         catch (IOException gone) when (gone is FileNotFoundException or DirectoryNotFoundException)
         {
-            return null; // acknowledged and deleted since the rows were read, or lost: the caller checks it
+            // the file was deleted after its fragments were acknowledged, or is lost; the caller checks which
+            return null;
         }
         catch (UnauthorizedAccessException refused)
         {
-            throw new IOException(refused.Message, refused); // the permission may come back
+            // an IOException is retried, and the permissions may be fixed by then
+            throw new IOException(refused.Message, refused);
         }
     }
 

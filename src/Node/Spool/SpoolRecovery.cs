@@ -80,7 +80,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
             var reader = Hold(new SpoolReader(SqliteDatabase.Open(_databasePath), segments));
             var budget = new SpoolBudget(options, events);
             budget.Measure(segments.Bytes);
-            // After the barrier of FreeSpace: a release must be durable before its lines are erased.
+            // Opening the file erases released lines, so it must follow FreeSpace, which makes their release durable.
             var lines = Hold(OpenHeld(database, index, isNew));
             var positions = reader.ReadPositions().Select(lines.AddTo).ToList();
             return new SpoolParts(
@@ -236,7 +236,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
     {
         try
         {
-            // Acknowledgements of a killed process may only be in the page cache.
+            // Sync the index before deleting files: a killed process's acknowledgements may only be in the page cache.
             index.Barrier();
             CutTails(database, segments);
             segments.DeleteIdle();

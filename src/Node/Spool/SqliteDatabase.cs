@@ -5,7 +5,7 @@ namespace Weir.Node.Spool;
 /// <summary>One connection and the statements prepared on it. Used by one thread at a time.</summary>
 internal sealed class SqliteDatabase : IDisposable
 {
-    // The reader and the writer of a process never wait long for each other. This is for a checkpoint on a slow disk.
+    // How long SQLite waits for a lock. Normal waits are short, but a checkpoint on a slow disk can take seconds.
     private const int BusyMilliseconds = 10_000;
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -151,7 +151,7 @@ internal sealed class SqliteDatabase : IDisposable
         _reserve?.Dispose();
     }
 
-    /// <returns>False when the log still contains something that the database does not.</returns>
+    /// <returns>False if the write-ahead log could not be fully copied into the database.</returns>
     private bool TryEndLog()
     {
         try

@@ -229,7 +229,7 @@ public sealed class SqliteSpool : ISpool
         if (_parts.Segments.TryEndIdle() || _parts.Holes.HasFreed) FreeSpace(durable: false);
         _parts.Budget.Measure(_parts.Segments.Bytes);
         var usage = Usage;
-        // An empty spool accepts one commit of any size. Otherwise a source with a large one would wait for ever.
+        // An empty spool accepts one commit of any size. Otherwise a commit above the budget would wait forever.
         if (usage.Bytes + bytes <= usage.BytesMax || usage.Fragments == 0) return;
         throw new SpoolFullException(SpoolLimit.Budget, usage, DiskFree);
     }
@@ -262,7 +262,7 @@ public sealed class SqliteSpool : ISpool
         }
         catch (IOException fault)
         {
-            // The commit itself succeeded. The next one frees the space.
+            // The commit itself succeeded. A later commit frees the space.
             _events.DeletionFailed(fault.Message);
         }
     }
@@ -279,7 +279,7 @@ public sealed class SqliteSpool : ISpool
             var found = _parts.Reader.ReadBodies(rows, lost);
             if (lost.Count > 0) MoveOut(lost);
             if (found.Count > 0) return found;
-            afterId = lost[^1].Id; // an empty result would mean that the lane has no backlog
+            afterId = lost[^1].Id; // read on: an empty result would mean that the lane has no backlog
             lost.Clear();
         }
     }
@@ -329,7 +329,7 @@ public sealed class SqliteSpool : ISpool
             foreach (var (lane, mark) in lanes.Zip(marks)) NoteSending(lane, mark);
         }
 
-        // A mark below all fragments of its lane is stale, and would wrongly put older fragments in doubt.
+        // Ignore a send mark below all fragments of its lane: it is stale, and would put older fragments in doubt.
         long GetMark(LaneKey key) => _parts.Index.Find(key) is { Fragments: > 0 } lane
             && _parts.Marks.Of(lane.Id) is var mark && mark >= _parts.Reader.SpanOf(lane).FirstId ? mark : 0;
     }

@@ -145,7 +145,8 @@ internal static partial class StorageFolder
             isNew ? $", or specify a subfolder for Weir to create (--storage.path={Inside(path)})" : "");
     }
 
-    /// <summary>A restore or a copy by root can leave the spool to another user than the folder around it.</summary>
+    /// <summary>Throws if the spool is not writable and belongs to another user, as after a restore or a copy by
+    /// root.</summary>
     private static void CheckSpoolOwner(string path)
     {
         var spool = Path.Combine(path, Spool);
@@ -209,7 +210,7 @@ internal static partial class StorageFolder
         }
         catch (UnauthorizedAccessException)
         {
-            // Left by a run as root, and given to the group with the volume.
+            // Accept a file that a run as root left behind, and that the volume shares with its group (fsGroup).
             if (OwnerOf(path) == Root && before.HasFlag(UnixFileMode.GroupWrite)
                 && !before.HasFlag(UnixFileMode.OtherWrite)) return;
             throw new IOException(

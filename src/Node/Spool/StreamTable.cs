@@ -204,13 +204,14 @@ internal sealed class StreamTable
                 GROUP BY stream ORDER BY max(hour) LIMIT {StreamsMax / 10})
             """);
         MoveToOthers("stream > 0 AND stream NOT IN (SELECT id FROM streams)", hour);
-        Edges.Clear(); // some edges belong to the removed streams
+        Edges.Clear(); // the edges of the removed streams are now stale
         _rows = Unknown;
     }
 
     /// <summary>Moves the counts of the rows that match the condition to <see cref="Others"/>, so that an audit reports
     /// these entries as not compared.</summary>
-    /// <param name="hour">Later hours count as this one, which bounds the rows that remain.</param>
+    /// <param name="hour">The current hour. Rows of later hours are added to it, which limits the number of remaining
+    /// rows.</param>
     private void MoveToOthers(string condition, long hour) => _database.Execute(
         $"""
         INSERT INTO stream_hours

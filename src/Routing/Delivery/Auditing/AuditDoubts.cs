@@ -55,7 +55,7 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
             }
         }
 
-        // This comes last, because a known configuration change is a better explanation than a failed query.
+        // Report a failed query of the former tenant last, because a known configuration change explains more.
         if (finding.IsFormerTenantUnread) yield return (FormerTenantUnread, finding.Lacking);
     }
 }

@@ -91,10 +91,10 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
 
     /// <summary>Reads the lines of an hour page by page. The endpoint returns only one copy of a duplicated
     /// line.</summary>
-    /// <param name="stored">The initial sums: empty, or with the count of <see cref="SentHour.Head"/>, whose lines are
-    /// then not read.</param>
-    /// <param name="isGrowing">True if the hour still receives lines. Reading then stops once all comparison windows
-    /// are complete.</param>
+    /// <param name="stored">The sums to add the lines to. They are empty, or already have the count of
+    /// <see cref="SentHour.Head"/>, whose lines are then not read.</param>
+    /// <param name="isGrowing">True if the hour still receives lines. Reading then stops after the last line that can
+    /// be compared with the sent lines.</param>
     /// <param name="formerTenants">Tenants that are read in addition to the current one.</param>
     /// <returns>Null if the lines cannot all be read.</returns>
     public async ValueTask<StoredHour?> ReadAsync(
@@ -106,7 +106,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
         var end = hour.Sent.End + 1;
         for (var from = after + 1; from < end;)
         {
-            // One table for all tenants: a Loki without authentication returns the same lines for each of them.
+            // Deduplicate across tenants, because a Loki without authentication returns the same lines for each.
             var lines = new Dictionary<ShownLine, bool>();
             var until = end;
             foreach (var tenantId in formerTenants.Prepend(_tenant))

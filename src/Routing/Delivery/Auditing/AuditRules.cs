@@ -48,8 +48,8 @@ internal static class AuditRules
         return verdict with { Doubled = doubled, MayBeDoubled = mayBeDoubled, IsCountOnly = stored.IsCountOnly };
     }
 
-    /// <summary>Loki counts duplicates, but shows only one of them. Lines keep arriving, so only a count from before
-    /// the read proves duplicates, and only one from after it rules them out.</summary>
+    /// <summary>Counts the proven duplicates. Loki's count queries include duplicates, but its log queries return each
+    /// line once. Lines keep arriving, so only a count from before the lines were read is proof.</summary>
     private static long CountDuplicates(HourObservation? observed)
     {
         if (observed is null) return 0;
@@ -81,7 +81,8 @@ internal static class AuditRules
 
         if (verdict.Outcome == HourOutcome.Shortfall)
         {
-            // A relay that gives lines new timestamps moves the newest ones out of the window.
+            // This may not be a loss: a relay that assigns new timestamps moves the newest lines past the compared time
+            // range.
             var mayBeMoved = !stored.HasNewest && stored.All.Lines >= lines;
             return mayBeMoved ? new(HourOutcome.Altered, lines) : verdict;
         }
@@ -95,8 +96,8 @@ internal static class AuditRules
         return verdict.Outcome == HourOutcome.Equal && growth.Lines > 0 ? new(HourOutcome.Open, 0) : verdict;
     }
 
-    /// <param name="later">The most stored lines that sources can have read after <paramref name="sent"/> was
-    /// counted.</param>
+    /// <param name="later">The most lines in <paramref name="stored"/> that may have been sent after
+    /// <paramref name="sent"/> was counted.</param>
     private static HourVerdict Compare(LineSum sent, LineSum stored, long later)
     {
         var surplus = stored.Lines - sent.Lines;

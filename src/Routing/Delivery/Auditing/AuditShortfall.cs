@@ -16,8 +16,8 @@ internal sealed record AuditShortfall(
     /// <summary>The shortest <c>retention_period</c> that Loki accepts.</summary>
     private static readonly TimeSpan RetentionMin = TimeSpan.FromHours(24);
 
-    /// <summary>The ledger counts a line in the hour in which it was read. A wrong time zone can date it up to 14
-    /// hours later.</summary>
+    /// <summary>How far a line's timestamp can be ahead of the time at which it was read, if it was parsed in the wrong
+    /// time zone.</summary>
     private static readonly TimeSpan DatedAheadMax = TimeSpan.FromHours(14);
 
     /// <summary>The minimum number of lines that the endpoint accepted but does not have.</summary>

@@ -10,13 +10,14 @@ internal sealed class AuditSummary
     private readonly List<AuditedHour> _altered = [];
     private readonly bool _readsAll;
 
-    /// <param name="departedLines">See <see cref="EndpointAudit.DepartedLines"/>.</param>
+    /// <param name="departedLines">The number of lines that hosts delivered before they left the fleet. They explain a
+    /// surplus of up to this size.</param>
     /// <param name="sharesServer">Pushes go to the server that is queried, and so not through a relay.</param>
     public AuditSummary(List<AuditedHour> hours, bool readsAll, long departedLines, bool sharesServer)
     {
         _readsAll = readsAll;
 
-        // A relay that gives lines new timestamps also moves some of them into a later hour.
+        // Find the hours that may contain lines of an earlier hour, which a relay has given new timestamps.
         var restamped = hours
             .Where(hour => !sharesServer && hour.Verdict?.Outcome is HourOutcome.Surplus or HourOutcome.Altered)
             .ToLookup(hour => hour.Key.Labels, hour => hour.Key.Hour);

@@ -77,8 +77,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
             await scope.PauseAsync();
         }
 
-        // An unsettled hour may only lack lines that were in flight, so without a further round it counts as not
-        // compared.
+        // Hours that still needed another query count as not compared, because their missing lines may be in flight.
         var hours = settled.Concat(pending.Select(hour => hour with { Observation = null }))
             .OrderBy(hour => hour.Key.Hour).ToList();
         var summary = new AuditSummary(hours, scope.ReadsAll, DepartedLines, endpoint.Lookup!.SharesServer);
@@ -105,15 +104,15 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         };
     }
 
-    /// <summary>Recounts the hours with an open outcome. A later count has a different last slot, and may include edges
-    /// from nodes that had none before.</summary>
+    /// <summary>Fetches new counts from the nodes for the hours whose lines could not be told apart from later lines. A
+    /// later count ends at a different time, so it may allow the comparison.</summary>
     private static async Task<List<AuditedHour>> RenewOpenHoursAsync(List<AuditedHour> hours, AuditScope scope)
     {
         if (!hours.Exists(IsOpen)) return hours;
         var counts = await scope.RecountAsync();
         return hours.ConvertAll(hour => IsOpen(hour) ? hour with { Sent = counts.Find(hour.Keys) ?? hour.Sent } : hour);
 
-        // Possible duplicates are proven or ruled out by reading the same lines again.
+        // Hours with possible duplicates keep their counts, because the same lines must be read again to check them.
         static bool IsOpen(AuditedHour hour) => hour.Verdict is { Outcome: HourOutcome.Open, MayBeDoubled: false };
     }
 
@@ -123,7 +122,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         var lacking = verdict.Outcome == HourOutcome.Shortfall ? verdict.Lines : 0;
         var hiddenUntil = lacking == 0 ? null : observer.FindHiddenUntil(hour);
 
-        // Lines that Loki counted but then hid before they were read would look like duplicates.
+        // Report no duplicates while Loki may hide lines: lines that it counted and then hid would look like them.
         return new AuditFinding(
             destination, endpoint.Host, endpoint.ResolveTenant(tenant), hour.Key.Labels,
             UnixNanoseconds.ToTime(hour.Sent.Start), hour.Sent.All.Lines, lacking,

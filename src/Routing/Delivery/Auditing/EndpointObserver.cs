@@ -63,7 +63,7 @@ internal sealed class EndpointObserver(
     private bool NeedsLines(AuditedHour hour, HourObservation counted)
     {
         var byCount = AuditRules.Judge(hour.Sent, counted).Outcome;
-        // Reading cannot tell more about lines that Loki does not show yet.
+        // Do not read the lines if Loki may still hide the missing ones from queries.
         if (byCount == HourOutcome.Shortfall && FindHiddenUntil(hour) is not null) return false;
         if (scope.ReadsAll || counted.Recount is not null) return true;
         if (byCount == HourOutcome.Equal) return false;
@@ -113,7 +113,8 @@ internal sealed class EndpointObserver(
         var stored = new StoredHour(sent);
         if (!scope.ReadsAll && formerTenants.Count == 0 && sent.Head?.Lines > HeadLinesMax)
         {
-            // A surplus is read, because it may consist of duplicates or belong to other streams.
+            // Only count these older lines. Read them if the count is too high, since the extra lines may be duplicates
+            // or belong to other streams.
             var count = await reader.CountUntilAsync(hour, sent.HeadEnd, cancel);
             var mayHaveGrown = count <= sent.Head.Value.Lines + growth.InHead;
             if (mayHaveGrown || count > LinesMax) stored = stored.AddHeadCount(count!.Value);

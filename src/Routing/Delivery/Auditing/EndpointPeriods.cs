@@ -37,7 +37,8 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
             StartSpreadMs = startSpreadMs, MovedFrom = replaced?.Scope.Host,
         };
 
-        // The name of an unnamed endpoint changes with its tenant_id.
+        // Finds the period that ended at "since". It may have another endpoint name, because the name of an unnamed
+        // endpoint changes with its tenant_id.
         EndpointPeriod? FindPrevious() =>
             candidates.Find(one => one.UntilMs == since
                 && (one.Scope.Name == endpoint.Name || endpoint.FormerNames.Contains(one.Scope.Name)))

@@ -10,8 +10,8 @@ namespace Weir.Routing.Delivery.Auditing;
 /// <param name="Earlier">The observation of the previous round; null in the first round.</param>
 internal sealed record HourObservation(long Counted, Growth GrowthAtCount, HourObservation? Earlier)
 {
-    /// <summary>The sums of the lines that the endpoint returned, without duplicates; null if the lines were not
-    /// read.</summary>
+    /// <summary>The count and timestamp hashes of the lines that the endpoint returned, without duplicates; null if the
+    /// lines were not read.</summary>
     public StoredHour? Stored { get; init; }
 
     /// <summary>The latest recount, which can be from an earlier round; null if there was none.</summary>
@@ -24,5 +24,6 @@ internal sealed record HourObservation(long Counted, Growth GrowthAtCount, HourO
     public bool IsFormerTenantUnread { get; init; }
 }
 
-/// <summary>The endpoint's count up to <see cref="StoredHour.ShownUntil"/>, made after the lines were read.</summary>
+/// <summary>The endpoint's line count from the start of an hour up to <see cref="StoredHour.ShownUntil"/>, queried
+/// after the lines were read.</summary>
 internal sealed record Recount(long Until, long Lines);

@@ -12,11 +12,12 @@ internal readonly record struct LineSum(long Lines, long Hash)
 /// <param name="EdgesSince">See <see cref="StreamCounts.EdgesSince"/>.</param>
 internal sealed record NodeHour(string Node, string Tenant, string Labels, CountedHour Count, long EdgesSince)
 {
-    /// <summary>The edge that the node reported; empty if it reported none, or one with more entries than the
-    /// count.</summary>
+    /// <summary>The node's summary of the stream's newest entries; empty if it reported none, or one with more entries
+    /// than the count.</summary>
     public StreamEdge Edge => Count.Edge?.Entries <= Count.Entries ? Count.Edge.Value : default;
 
-    /// <summary>The newest timestamp that a line outside the edge can have.</summary>
+    /// <summary>An upper bound for the timestamps of the counted lines that <see cref="Edge"/> does not cover; 0 if it
+    /// covers all.</summary>
     public long UntrackedUntil
     {
         get
@@ -100,10 +101,11 @@ internal sealed class SentHour
         return growth;
     }
 
-    /// <returns>How many of a node's new lines can have timestamps up to the cut.</returns>
+    /// <returns>The most of a node's new lines that can have timestamps up to <paramref name="cut"/>.</returns>
     private static long CountUpTo(long cut, long lines, in StreamEdge before, in StreamEdge after)
     {
-        if (after.Entries - before.Entries != lines) return lines; // the node has restarted, or reports no edges
+        // the node has restarted, or reports no timestamp ranges
+        if (after.Entries - before.Entries != lines) return lines;
         if (after.Oldest > cut) return 0;
         return before.Newest >= cut ? after.Unordered - before.Unordered : lines;
     }

@@ -9,13 +9,14 @@ internal readonly record struct StoredHour(SentHour Sent)
 {
     public LineSum All { get; private init; }
 
-    /// <summary>The sum of the endpoint's first lines, up to the number that was sent.</summary>
+    /// <summary>The count and timestamp hash of the endpoint's first lines, up to the number of lines that were
+    /// sent.</summary>
     public LineSum First { get; private init; }
 
-    /// <summary>The sum of the lines up to <see cref="SentHour.Newest"/>.</summary>
+    /// <summary>The count and timestamp hash of the lines up to <see cref="SentHour.Newest"/>.</summary>
     public LineSum Window { get; private init; }
 
-    /// <summary>The sum of the lines up to <see cref="SentHour.HeadEnd"/>.</summary>
+    /// <summary>The count and timestamp hash of the lines up to <see cref="SentHour.HeadEnd"/>.</summary>
     public LineSum Head { get; private init; }
 
     /// <summary>Whether the endpoint has a line with the timestamp <see cref="SentHour.NewestKnown"/>.</summary>
@@ -27,7 +28,8 @@ internal readonly record struct StoredHour(SentHour Sent)
     /// <summary>Some lines were only counted, so their timestamps are unknown.</summary>
     public bool IsCountOnly { get; private init; }
 
-    /// <summary>The end of the second that completes <see cref="First"/>, or else of the hour.</summary>
+    /// <summary>The end of the second that contains the last line of <see cref="First"/>, in Unix nanoseconds. It is
+    /// the end of the hour while fewer lines have been added than were sent.</summary>
     public long ShownUntil { get; private init; } = Sent.End;
 
     /// <summary>The result that a count query up to <see cref="ShownUntil"/> should have if no line is
@@ -37,7 +39,8 @@ internal readonly record struct StoredHour(SentHour Sent)
     /// <summary>Like <see cref="Shown"/>, but for all lines that were added.</summary>
     public long ShownInAll { get; private init; }
 
-    /// <summary>Adds the line count of the head, when its lines are not read.</summary>
+    /// <summary>Records the endpoint's count of the lines up to <see cref="SentHour.HeadEnd"/>, when these lines are
+    /// not read.</summary>
     public StoredHour AddHeadCount(long lines)
     {
         var head = Sent.Head!.Value with { Lines = lines };
@@ -72,6 +75,7 @@ internal readonly record struct StoredHour(SentHour Sent)
         };
     }
 
-    /// <summary>Whether lines from this timestamp on lie beyond every window.</summary>
+    /// <summary>Whether lines from this timestamp on are too new to affect the comparison, so that reading can
+    /// stop.</summary>
     public bool IsComplete(long timestamp) => timestamp > ShownUntil && (timestamp > Sent.Newest || First == Sent.All);
 }

@@ -13,10 +13,11 @@ namespace Weir.Routing.Delivery.Backlogs;
 internal sealed class BacklogController(
     ISpool spool, Committer committer, LaneSet lanes, BacklogGate gate, NodeEvents events, TimeProvider time)
 {
-    // One move can cause the next: an inherited copy can be skipped, become unrouted, and then go to a new endpoint.
+    // The most times that a reroute plans moves. One move can cause the next: a moved backlog can be skipped by its new
+    // endpoint, become unrouted, and then go to another endpoint.
     private const int RoundsMax = 4;
 
-    // The most that one drop reads from the spool.
+    // The most bytes that one drop of a lane's oldest fragments reads from the spool.
     private const long DropBytesMax = 2L << 20;
 
     private static readonly TimeSpan ReviewEvery = TimeSpan.FromSeconds(1);
@@ -109,7 +110,7 @@ internal sealed class BacklogController(
                     var held = (await spool.ListBacklogsAsync(cancel))
                         .Where(one => one.Lane.Whole == move.Lane.Whole).ToList();
 
-                    // Set-aside lanes have the oldest entries of their streams.
+                    // Move the set-aside lanes (streams that kept failing) first: they have the oldest entries.
                     foreach (var one in held.Where(one => one.Lane.IsSetAside)) await ReplaceAsync([one]);
                     await ReplaceAsync(held.FindAll(one => !one.Lane.IsSetAside));
                 }
@@ -171,7 +172,7 @@ internal sealed class BacklogController(
 
     private async ValueTask ReloadAllAsync(CancellationToken cancel)
     {
-        await lanes.Stale.ReadAsync([], cancel); // the other lanes keep running while the disk still fails
+        await lanes.Stale.ReadAsync([], cancel); // test the disk first, so that lanes keep running if it fails
         await lanes.StopAsync(_ => true);
         await committer.RunBetweenCommitsAsync(
             () => lanes.LoadAsync(lanes.ListAll(), CancellationToken.None), cancel, afterAcknowledgements: true);
@@ -197,7 +198,8 @@ internal sealed class BacklogController(
         return [.. revisions.OfType<BacklogAction>()];
     }
 
-    /// <summary>Lanes send in id order, so the affected lanes are stopped and then reloaded from the spool.</summary>
+    /// <summary>Carries out moves of backlogs. Lanes send in id order, so the affected lanes are stopped and then
+    /// reloaded from the spool.</summary>
     /// <param name="mayBeOvertaken">Whether the new endpoint may already have received newer data, as during a
     /// rollout.</param>
     private async ValueTask ExecuteAsync(List<BacklogAction> actions, bool mayBeOvertaken, CancellationToken cancel)
@@ -207,12 +209,12 @@ internal sealed class BacklogController(
         var affected = actions.SelectMany(action => action.Affected).ToHashSet();
         var groups = affected.Select(lane => lane.Whole).ToHashSet();
 
-        // Also stop the lanes with a barrier, which must not check the other lanes of their group while those are
-        // rebuilt.
+        // Also stop lanes that wait for an affected lane of their endpoint and tenant. While it is rebuilt, it would
+        // look empty to them.
         await lanes.StopAsync(lane =>
             affected.Contains(lane) || (PartitionNumber.HasBarrier(lane.Partition) && groups.Contains(lane.Whole)));
 
-        // A discard must not reach the older fragments that are moved into its lane.
+        // Cancel pending discards of these lanes, which would also hit the older fragments that are moved in.
         lanes.Discards.Remove(mark => affected.Contains(mark.Lane));
         await committer.RunBetweenCommitsAsync(async () =>
         {
@@ -228,8 +230,8 @@ internal sealed class BacklogController(
             }
         }, cancel, afterAcknowledgements: true);
 
-        // Even if the order is kept, the fragments in doubt were sent to another URL, so their earlier push cannot
-        // explain a rejection by this endpoint.
+        // Returns the last moved fragment that newer data may have overtaken. Fragments in doubt always count: they
+        // were pushed to another URL, so that push cannot explain a rejection by this endpoint.
         long GetOvertakenTo(LaneBacklog backlog)
         {
             if (!successors.Contains(backlog.Lane.Whole)) return 0;

@@ -14,7 +14,8 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     private readonly Dictionary<string, ByteGate> _intakes = [];
     private readonly Dictionary<FragmentKey, Waiters> _waiting = [];
 
-    // Sources that were let through a full lane, and wait for it before their next batch.
+    // The sources whose last batch was admitted to a full lane, with that lane's key. They wait before their next
+    // batch.
     private readonly Dictionary<SourceKey, FragmentKey> _deferred = [];
     private volatile bool _isInUse;
     private volatile LimitPlan _plan = new([], null);

@@ -27,7 +27,7 @@ internal sealed record LimitPlan(
 /// <seealso href="docs/decisions/0066-backlogs.md"/>
 internal static class BacklogLimiter
 {
-    // At an endpoint's limit, a lane that makes progress may still hold one eighth of the limit.
+    // When an endpoint is at its max_bytes, a lane that is not stalled may still hold the limit divided by this number.
     private const int FlowingShare = 8;
 
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
@@ -95,8 +95,8 @@ internal static class BacklogLimiter
     private static bool MayDrop(LaneSnapshot lane) => lane.Route.Limit.DropsOldest && !lane.Key.IsSetAside
         && lane.Route.GetRule(lane.Key.Tenant) == TenantRule.Send && lane.IsRunning;
 
-    /// <summary>A drop is pointless if the lane keeps up, or if a lossless lane keeps the same fragments on
-    /// disk.</summary>
+    /// <summary>Whether dropping from the lane is useful. It is not if the lane keeps up, or if a lane that never drops
+    /// keeps the same fragments on disk.</summary>
     private static bool WouldFreeRoom(LaneSnapshot lane, IEnumerable<LaneSnapshot> copies, SpoolRoom room) =>
         (IsStalled(lane.Status) || lane.Bytes > room.Reserve)
         && !copies.Any(other => other.Bytes >= lane.Bytes && !MayDrop(other));

@@ -39,7 +39,7 @@ internal sealed class LaneSet(
     private readonly SetAsideLanes _aside = new(spool, committer, context.Encoders);
     private readonly OvertakenMarks _overtaken = new(spool.PositionsAtOpen, committer);
     private readonly Window _window = new();
-    // For long-waiting lanes, which would otherwise use up the shared window.
+    // An empty memory budget, for lanes that wait for long and would otherwise use up the shared window.
     private readonly Window _noWindow = new(0);
 
     private readonly Lock _gate = new();
@@ -148,7 +148,7 @@ internal sealed class LaneSet(
     {
         lock (_gate)
         {
-            // A lane at a barrier makes progress while the lanes ahead of it do.
+            // A lane that waits for earlier lanes counts as making progress while those do.
             return _lanes.Values.Any(lane => lane.Key.Destination == destination && Moves(lane) && (!lane.IsAtBarrier
                 || lane.Group.ListAhead(lane.Key.Partition).All(one => Moves(one) || one.IsEmpty)));
         }
@@ -284,7 +284,7 @@ internal sealed class LaneSet(
         LaneRunner[] runners;
         lock (_gate) runners = [.. _running.Where(one => one.Key.Destination == id).Select(one => one.Value.Runner)];
         foreach (var mover in runners.OfType<LaneMover>()) mover.Follow(settings);
-        // Backends are often pods, so the state of removed ones would grow without bound.
+        // Remove the tenant gates and metrics of removed backends. These are often pods, so they would pile up.
         var gone = before.Endpoints.Where(one => settings.EndpointOf(one.Name) is null).ToList();
         foreach (var backend in gone) _tenants.Remove(id, backend.Name);
         context.Events.Metrics.RemoveSeries("component_id", "host", gone.Select(one => (id, one.Host)).ToHashSet());
@@ -414,8 +414,8 @@ internal sealed class LaneSet(
 
     private LaneSnapshot Capture(Lane lane, EndpointRoute route)
     {
-        // A forwarder learns of a pause only when it makes an offer, so a lane with a barrier counts as running if any
-        // lane of its group is.
+        // A forwarder learns of a pause only when it makes an offer. A lane that waits for other lanes makes none, so
+        // it counts as running if any lane of its endpoint and tenant is.
         var isRunning = PartitionNumber.HasBarrier(lane.Key.Partition)
             ? lane.Group.Lanes.Any(other => !other.Key.IsSetAside && IsRunning(other)) : IsRunning(lane);
         return new(GetStatus(lane), route, lane.CanDrop, isRunning)

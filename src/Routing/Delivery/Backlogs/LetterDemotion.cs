@@ -90,7 +90,8 @@ internal sealed class LetterDemotion(
             .ToDictionary(labels => labels, labels => guard.DemoteResent(labels, lane.Tenant, _sets));
         if (streams.Values.All(stream => stream.Metadata.Length == 0)) return null;
 
-        // Audits have one count for all endpoints, and other endpoints may have these lines with their old labels.
+        // Keep the lines in the audit counts only if no other endpoint gets this tenant. All endpoints share one count,
+        // and the others may have these lines with their old labels.
         var isAudited = lanes.GetRoutes(lane.Destination)
             .All(route => route.Name == lane.Endpoint || route.GetRule(lane.Tenant) == TenantRule.Skip);
         var key = new FragmentKey(lane.Destination, lane.Tenant, lane.Partition);

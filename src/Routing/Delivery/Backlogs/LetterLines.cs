@@ -57,7 +57,7 @@ internal static class LetterLines
         return request.WrittenMemory;
     }
 
-    /// <returns>The counts for audits.</returns>
+    /// <returns>The lines' counts by stream and hour, for audits.</returns>
     public static StreamCount[] Count(List<LetterLine> lines)
     {
         var tally = new StreamTally();

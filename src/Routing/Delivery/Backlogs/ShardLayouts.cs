@@ -4,10 +4,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
 
-/// <summary>Gives a destination new partitions when <c>min_shards</c> changes, so that their barrier keeps each stream
-/// behind its backlog. One caller at a time.</summary>
-/// <remarks>Layout 0 has no barriers. A destination therefore returns to layout 0 only at startup, and only if its
-/// whole backlog was partitioned in the same way.</remarks>
+/// <summary>Gives a destination a new set of partitions (a layout) when <c>min_shards</c> changes. The new lanes wait
+/// for the old ones, so that each stream stays in order. One caller at a time.</summary>
+/// <remarks>The lanes of layout 0 wait for no other layout. A destination therefore returns to layout 0 only at
+/// startup, and only if its whole backlog was partitioned in the same way.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class ShardLayouts(ISourcePositions positions, LaneSet lanes)
 {
@@ -24,7 +24,8 @@ internal sealed class ShardLayouts(ISourcePositions positions, LaneSet lanes)
         var isPlain = isKnown ? before == shards : MatchesBacklog(record, shards);
         _plainShards[destination] = isPlain ? shards : Changed;
 
-        // The committer stores the record no later than the fragments that follow.
+        // Store the shard count as a position, so that the next start knows how the backlog was partitioned. It is
+        // committed no later than the fragments that follow.
         if (isPlain && shards > 1) positions.Begin(new SourcePosition(record, shards, "")).Release();
         else if (before > 1 || positions.Find(record) is not null) positions.Forget(record);
         return isPlain ? settings : settings with { Layout = shards };

@@ -26,7 +26,8 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
     /// <summary>The tenants that the host's token allows; empty for all.</summary>
     public IReadOnlyCollection<string> Allowed { get; init; } = [];
 
-    /// <summary>The endpoints of the destination receive different data, so a fragment keeps its endpoints.</summary>
+    /// <summary>Whether a moved fragment keeps its endpoints, because the destination's endpoints receive different
+    /// data.</summary>
     public bool KeepsEndpoints { get; init; }
 
     /// <summary>Whether a lane may share fragments with <see cref="Lane"/>.</summary>
@@ -66,7 +67,8 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
             ? $"the tenant \"{Tenant}\" would be held too: check its spelling, or add a tenant entry for it" : null;
     }
 
-    /// <summary>Copies the next fragments of some lanes in the order of the spool, which barriers rely on.</summary>
+    /// <summary>Copies the next fragments of some lanes for the new tenant. They keep their order in the spool, so that
+    /// streams stay in order across lanes.</summary>
     /// <returns>The fragments for one transaction; empty when none are left.</returns>
     public async ValueTask<List<Fragment>> ReadReplacementsAsync(
         ISpool spool, List<LaneBacklog> backlogs, long afterId, DateTimeOffset storedBy, CancellationToken cancel)

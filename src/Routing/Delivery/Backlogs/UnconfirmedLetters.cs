@@ -97,7 +97,7 @@ internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, Lane
         {
             foreach (var stored in page.Where(stored => MayBeStored(stored.Letter)))
             {
-                // The key combines the letter's id and its time.
+                // Include the letter's time in the key, so that another letter with the same id has its own schedule.
                 var key = stored.Id ^ (stored.Letter.At.ToUnixTimeMilliseconds() << 20);
                 var now = context.Time.GetUtcNow();
                 dueAt[key] = _dueAt.GetValueOrDefault(key);

@@ -9,10 +9,11 @@ namespace Weir.Routing.Delivery.Balancing;
 /// <seealso href="docs/decisions/0064-load-balancing.md"/>
 internal sealed class BackendRing
 {
-    /// <summary>The number of positions on the collector's ring since mid-2026.</summary>
+    /// <summary>The number of positions on the OpenTelemetry Collector's hash ring since mid-2026.</summary>
     public const int Size = 131_071;
 
-    /// <summary>The number of positions on the collector's earlier ring, which Alloy 1.11 to 1.18 use.</summary>
+    /// <summary>The number of positions on the OpenTelemetry Collector's earlier ring, which Alloy 1.11 to 1.18
+    /// use.</summary>
     public const int FormerSize = 36_000;
 
     /// <summary>A point that collides tries this many consecutive positions before it is left out.</summary>
@@ -30,7 +31,8 @@ internal sealed class BackendRing
         var isFormer = size == FormerSize;
         var points = backends.SelectMany((name, backend) =>
             HashesOf(name, isFormer ? 100 : 200).Select(hash => (Hash: hash, Backend: backend)));
-        // When two points collide, the earlier one keeps the position. The former ring orders points by backend.
+        // Sort the points as the OpenTelemetry Collector does, because the earlier of two colliding points keeps the
+        // position. Its former ring leaves them in the order of the backends.
         if (!isFormer) points = points.OrderBy(point => (point.Hash % _size, point.Hash));
         var taken = new Dictionary<uint, int>();
         foreach (var (hash, backend) in points)

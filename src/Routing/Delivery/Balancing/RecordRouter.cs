@@ -49,7 +49,7 @@ internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
             for (var i = 0; i < wanted.Length; i++) wanted[i] = owners[i] == backend;
             var part = scratch.AsSpan(0, ExportRequestSlice.Write(request, wanted, scratch));
             ExportRequest.TryInspect(signal, part, out var facts, out _);
-            if (facts.Items == 0) continue; // only metrics without points
+            if (facts.Items == 0) continue; // the part has only metrics without data points
             var bytes = ArrayPool<byte>.Shared.Rent(part.Length);
             part.CopyTo(bytes);
             parts.Add((backend, new TelemetryBatch(signal, bytes, part.Length, facts)));
@@ -93,7 +93,7 @@ internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
         }
     }
 
-    /// <summary>Records without a trace are spread over all backends.</summary>
+    /// <summary>Chooses a record's backend by its trace id. Records without one are spread over all backends.</summary>
     private int FindByTrace(OtlpSignal signal, ReadOnlySpan<byte> record)
     {
         var trace = Find(record, signal == OtlpSignal.Logs ? LogTraceField : SpanTraceField);
@@ -111,7 +111,7 @@ internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
             break;
         }
 
-        // The collector has this form of the key for spans only.
+        // Hash the same key as the OpenTelemetry Collector: "service.name=NAME|" for spans, else the bare name.
         return signal == OtlpSignal.Traces ? ring.Find((byte[])[.. "service.name="u8, .. name, (byte)'|'])
             : ring.Find(name);
     }

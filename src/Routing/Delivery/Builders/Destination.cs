@@ -137,7 +137,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         }
 
         Volatile.Write(ref _settings, settings);
-        Hold(names.Length == 0 && settings.Router is null); // without a backend, records wait in the spool
+        // a load balancer without a backend spools its records instead
+        Hold(names.Length == 0 && settings.Router is null);
     }
 
     /// <summary>Waits until the destination has an endpoint, unless the batch's source must not wait for it.</summary>
@@ -269,7 +270,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     public void Came(IBatch batch, string tenant, int entries, long bytes) =>
         LedgerNotes.Came(batch, id, tenant, entries, bytes);
 
-    /// <summary>Counts entries of a batch that a rule drops.</summary>
+    /// <summary>Counts entries of a batch as dropped, in the metrics and the ledger.</summary>
     /// <param name="hadCome">Whether <see cref="Came"/> has already counted these entries in the ledger.</param>
     /// <param name="only">The name of the only endpoint for which the entries are dropped; empty for all
     /// endpoints.</param>

@@ -17,7 +17,7 @@ internal readonly record struct FinalLabels(LabelSet Visible, string Tenant)
     public static FinalLabels Of(LabelSet labels, IReadOnlyList<Label> external, TenantChoice choice, LabelSets sets)
     {
         var merged = Merge(labels, external, sets);
-        // Hidden labels are removed first: equal streams must be one object and go to one partition.
+        // Remove hidden labels here, so that streams that differ only in them are one object and share a partition.
         var visible = merged;
         foreach (var (name, _) in merged.Labels)
             if (name.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)) visible = sets.Without(visible, name);

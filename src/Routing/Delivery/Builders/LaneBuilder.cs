@@ -36,7 +36,7 @@ internal readonly record struct BuilderKey(FragmentKey Fragments, string Source,
 /// <summary>The actor that turns batches of one source component, tenant and partition into fragments.</summary>
 internal sealed class LaneBuilder : ISealer, IDisposable
 {
-    // More than the destination's gate admits, so that a request to seal fits behind the batches.
+    // The mailbox holds more messages than the destination admits batches, so that a request to seal always fits.
     private const int MailboxMax = Destination.BatchesMax + 32;
 
     // The read-ahead limit for sources that can read their lines later. A few full batches keep the builder busy, and

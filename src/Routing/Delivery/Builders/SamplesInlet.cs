@@ -33,7 +33,7 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
             foreach (var view in _views)
             {
                 await SendAsync(batch, view, cancel);
-                batch.Arrival = LedgerOutcome.Copied; // the same samples for another endpoint
+                batch.Arrival = LedgerOutcome.Copied; // the ledger counts these samples as copies for further endpoints
             }
 
             Count(batch);
@@ -108,7 +108,7 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
         {
             if (!isPosted)
             {
-                part.Losses = null; // the batch counts all of its losses itself
+                part.Losses = null; // avoid counting twice: the whole batch reports its loss
                 FanOut.Abandon(part);
             }
         }

@@ -27,7 +27,7 @@ internal sealed class SentMetadata(TimeProvider time)
             for (var start = 0; fields.TryRead(); start = fields.Offset)
             {
                 var field = metadata[start..fields.Offset];
-                // send it with a later part
+                // Skip metadata that does not fit. It stays due, and is sent with later samples.
                 if (part.BytesUsed + field.Length > BuilderBehavior.FragmentBytesMax) continue;
                 if (_sent.Add(TableHash.Of(field, 0))) part.Append(field);
             }

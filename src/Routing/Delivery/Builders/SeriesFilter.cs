@@ -16,7 +16,7 @@ internal sealed class SeriesFilter(Destination destination, SeriesLimiter limite
     private readonly List<SeriesAdmission> _byTarget = [];
     private byte[]? _metadata;
 
-    /// <summary>Registers the next target with its tenant.</summary>
+    /// <summary>Adds the next target, which is a builder that samples can be assigned to, with its tenant.</summary>
     public void AddTarget(string tenant)
     {
         var admission = _tenants.Find(one => one.Tenant == tenant);

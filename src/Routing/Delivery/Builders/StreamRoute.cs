@@ -26,7 +26,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// <summary>Counts entries that lose a label; null when they lose none.</summary>
     public Metric? Changed { get; init; }
 
-    /// <summary>The destination has too many tenants to accept this one.</summary>
+    /// <summary>Whether the stream's own tenant was rejected, because the destination has too many tenants.</summary>
     public bool IsTenantRefused { get; init; }
 
     /// <summary>The stream's index among the streams of the current batch; negative if the batch has no entry of
@@ -42,7 +42,8 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// <summary>The timestamp of the stream's first line in the current batch, in Unix nanoseconds.</summary>
     public long WrittenAt { get; set; }
 
-    /// <param name="oldBefore">Lines with an earlier timestamp are old.</param>
+    /// <param name="oldBefore">Lines with an earlier timestamp count as old data that the source is catching up
+    /// on.</param>
     public void Count(SideLanes sideLanes, double now, long oldBefore)
     {
         var key = _shared!.Key;
@@ -67,7 +68,8 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
         _entered = side;
         if (side == _side) return;
 
-        // The side lane's barrier uses the order of the spool, so the stream's unsealed lines have to be stored first.
+        // Seal the shared lane's fragment before moving to a side lane. The order between the two lanes follows the
+        // spool, so the stream's earlier lines must be stored first.
         var key = _shared!.Key;
         if (side is not null) await destination.BuilderOf(key).SealAsync(cancel);
         var partition = PartitionNumber.WithSide(key.Fragments.Partition, side?.Number ?? 0);

@@ -154,7 +154,7 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         {
             if (!isPosted)
             {
-                part.Losses = null; // the batch counts all of its losses itself
+                part.Losses = null; // avoid counting twice: the whole batch reports its loss
                 FanOut.Abandon(part);
             }
         }

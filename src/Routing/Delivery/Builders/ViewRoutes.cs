@@ -27,8 +27,8 @@ internal sealed class ViewRoutes(
 
     private int _tenantsVersion;
 
-    // One element per sample of the current batch. The arrays are rented, because each scrape target has its own
-    // instance of this class.
+    // The final labels and the builder index of each sample of the current batch. The arrays are rented, because each
+    // scrape target has its own instance of this class.
     private LabelSet[] _series = [];
     private int[] _targets = [];
 
@@ -48,8 +48,7 @@ internal sealed class ViewRoutes(
 
         if (_routes.IsMostlyEnded) Forget();
         var (unwanted, histograms, refused, old) = (0, 0, 0, 0);
-        // A writer drops only whole fragments, by their newest sample, so samples that are already too old are dropped
-        // here.
+        // Drop samples that are already too old here, because lane writers drop only whole fragments.
         var keptFrom = _ageMax > TimeSpan.Zero
             ? (destination.Time.GetUtcNow() - _ageMax).ToUnixTimeMilliseconds() : long.MinValue;
         var samples = batch.Samples;
@@ -132,7 +131,7 @@ internal sealed class ViewRoutes(
     /// them.</summary>
     private void RemoveRetired()
     {
-        Forget(); // the targets get new numbers
+        Forget(); // cached routes hold indexes into Builders, which change
         Builders.RemoveAll(builder => builder.IsRetired);
         _filter?.SetTargets(Builders.Select(builder => builder.Tenant));
     }
@@ -153,7 +152,7 @@ internal sealed class ViewRoutes(
         var tenant = FinalLabels.GetTenant(merged, settings.TenantChoice);
         var isRefused = !destination.Tenants.TryUse(tenant, settings);
         if (isRefused) tenant = destination.Tenants.GetOverflowTenant(settings);
-        // Other hidden labels stay: __name__ is one of them, and Mimir uses __replica__.
+        // Remove only the tenant label. Other labels with "__" must stay, such as __name__ and Mimir's __replica__.
         var visible = view.View.Rules.Apply(sets.Without(merged, FinalLabels.TenantLabel), sets);
         if (visible is not { Count: > 0 }) return new Route(labels, Dropped, isRefused);
         var partition = settings.GetPartition(visible);
@@ -170,6 +169,7 @@ internal sealed class ViewRoutes(
         return new Route(visible, target, isRefused);
     }
 
-    /// <param name="IsTenantRefused">The destination has too many tenants to accept this one.</param>
+    /// <param name="IsTenantRefused">Whether the series' own tenant was rejected, because the destination has too many
+    /// tenants.</param>
     private readonly record struct Route(LabelSet Series, int Target, bool IsTenantRefused);
 }

@@ -32,7 +32,8 @@ internal sealed class LabelValues(int budget)
         return true;
     }
 
-    /// <summary>FNV-1a with a final mix, so that all bits count.</summary>
+    /// <summary>Hashes a value with FNV-1a and a final mix, because HyperLogLog needs all bits to be well
+    /// distributed.</summary>
     private static ulong HashOf(string text)
     {
         var hash = Fnv1a.Add(Fnv1a.Start, text);

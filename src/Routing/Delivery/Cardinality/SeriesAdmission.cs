@@ -13,7 +13,8 @@ internal sealed class SeriesAdmission(string tenant)
     /// batch.</summary>
     private const int RestMax = 64;
 
-    /// <summary>The reserve of <see cref="RestMax"/> is also at most the series limit divided by this number.</summary>
+    /// <summary>The series reserved for the rest of a histogram are also at most the series limit divided by this
+    /// number.</summary>
     private const int RestDivisor = 50;
 
     /// <summary>The protobuf field number of the sum in a native <c>Histogram</c>, which carries the staleness

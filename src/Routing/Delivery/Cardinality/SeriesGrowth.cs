@@ -16,18 +16,19 @@ internal sealed class SeriesGrowth(bool countsLabels)
     private const int MetricsMax = 64;
     private const int LabelsMax = 32;
 
-    /// <summary>A metric is named in the problem if it has at least 1 in this many of the rejected samples.</summary>
+    /// <summary>The problem names a metric only if that has at least 1 % of the rejected samples.</summary>
     private const int ShareDivisor = 100;
 
-    /// <summary>The problem is shown for this multiple of the longest gap between rejections, which is usually the
-    /// scrape interval.</summary>
+    /// <summary>The series limit problem is shown for this multiple of the longest gap between rejections, which is
+    /// usually the scrape interval.</summary>
     private const double GapsShown = 2.5;
 
-    /// <summary>The minimum time for which the problem is shown. It outlasts the default scrape interval, for when no
-    /// gap is known yet.</summary>
+    /// <summary>The minimum time for which the series limit problem is shown. It outlasts the default scrape
+    /// interval.</summary>
     private static readonly TimeSpan ShownMin = TimeSpan.FromSeconds(90);
 
-    /// <summary>A longer gap separates two floods, because scrape intervals rarely exceed five minutes.</summary>
+    /// <summary>After this long without a rejected series, a flood of new series is over. Scrape intervals rarely
+    /// exceed five minutes.</summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromMinutes(6);
 
     private readonly Dictionary<string, long> _refusedByMetric = new(StringComparer.Ordinal);
@@ -49,7 +50,7 @@ internal sealed class SeriesGrowth(bool countsLabels)
     /// <summary>Notes a batch with refused series.</summary>
     public void AddRefused(in SeriesSelection selection, TimeSpan now)
     {
-        // A flood that has ended must not be blamed for the series that are refused now.
+        // Restart the counts if the blamed metric is no longer rejected, so that it is not blamed for other series.
         if (_family.Length > 0 && !IsRecent(now - _familyRefusedAt))
         {
             _refusedByMetric.Clear();
@@ -72,7 +73,8 @@ internal sealed class SeriesGrowth(bool countsLabels)
         if (_family != named) _familyRefusedAt = now;
     }
 
-    /// <summary>Counts the label values of the chosen metric, also in a batch without refused series.</summary>
+    /// <summary>Counts the label values of the metric with the most rejected series, also in a batch without
+    /// rejections.</summary>
     public void AddLabels(in SeriesSelection selection)
     {
         if (_family.Length == 0) return;
@@ -102,7 +104,7 @@ internal sealed class SeriesGrowth(bool countsLabels)
         var label = _labels.Select(one => one.Value.Estimate(one.Key)).Where(one => one.Values > 1)
             .OrderByDescending(one => one.NewValues).ThenByDescending(one => one.Values)
             .Select(one => one.Name).FirstOrDefault();
-        // The pattern is printed inside a shell command.
+        // Replace special characters with a dot, because this regular expression is printed inside a shell command.
         var pattern = string.Concat(_name.EnumerateRunes().Select(rune =>
             rune.IsAscii && (Rune.IsLetterOrDigit(rune) || rune.Value is '_' or ':') ? (char)rune.Value : '.'));
         return kind.Create(_name).With("label", label)
@@ -134,7 +136,7 @@ internal sealed class SeriesGrowth(bool countsLabels)
         var current = _refusedByMetric.GetValueOrDefault(_family);
         var most = _refusedByMetric.Count > 0 ? _refusedByMetric.MaxBy(one => one.Value) : default;
         var isSpread = most.Value * ShareDivisor < _refused;
-        // Switch only at twice the count, so that the problem does not alternate between two similar floods.
+        // Blame another metric only if it has over twice the rejections, so that two similar ones do not alternate.
         var family = isSpread ? "" : most.Value > 2 * current ? most.Key : _family;
         if (family == _family) return;
         _family = family;

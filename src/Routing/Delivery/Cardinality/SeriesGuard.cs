@@ -18,7 +18,8 @@ internal sealed record EndpointGroup(IReadOnlyList<string> Names, string Default
 internal sealed class SeriesGuard(
     string component, ISeriesFile? file, Func<bool> isBlocked, IProcessLog log, TimeProvider time)
 {
-    /// <summary>During a flood, changes are saved this many times sooner.</summary>
+    /// <summary>While new series are being rejected, the minimum gap between two saves is divided by this
+    /// number.</summary>
     private const int ContestedDivisor = 16;
 
     /// <summary>The delay before a change is saved, which lets the scrape that caused it finish.</summary>
@@ -94,7 +95,7 @@ internal sealed class SeriesGuard(
         {
             var now = time.GetElapsedTime(0);
             var minute = now.Ticks / TimeSpan.TicksPerMinute;
-            // The minutes of a frozen process do not count.
+            // Age the series only if the minute has advanced by exactly one, so that a frozen process expires none.
             if (minute == _minute + 1)
                 foreach (var group in _groups) group.Limiter.Age(blocked);
             _minute = minute;

@@ -24,7 +24,7 @@ internal sealed class SeriesSet(int capacity = 0)
     {
         ref var slot = ref Find(hash);
         if (slot == 0) return false;
-        // Most samples change nothing, and a write would take the cache line from the other cores.
+        // Write only if the age changes, which is rare: a write would take the cache line from the other cores.
         if ((slot & AgeBits) != 1) slot = (hash & ~AgeBits) | 1;
         return true;
     }

@@ -7,12 +7,12 @@ namespace Weir.Routing.Delivery.Cardinality;
 /// <remarks>It only holds back a scrape that, at its rate so far, cannot fit into the limit anyway.</remarks>
 internal sealed class StartupShare
 {
-    // One metric gets a quarter of the limit, and all metrics of the target half of it.
+    // In a scrape that is too large, one metric gets a quarter of the series limit, and the whole target half.
     private const int MetricDivisor = 4;
     private const int TargetDivisor = 2;
 
     private ScrapePart _part = new(1, 1);
-    private double _start; // where in this scrape the first part that the guard saw begins
+    private double _start; // the fraction of this scrape that had passed when the guard first saw it
     private string _metric = "";
     private string? _heldMetric;
     private bool _isAllHeld;
@@ -25,7 +25,7 @@ internal sealed class StartupShare
     {
         if (part.From <= _part.From)
         {
-            if (_held <= _free) // the estimate was too high: the whole scrape fits
+            if (_held <= _free) // the series held back in the last scrape would have fit, so stop holding
             {
                 _heldMetric = null;
                 _isAllHeld = false;

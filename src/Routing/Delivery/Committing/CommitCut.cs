@@ -30,11 +30,10 @@ internal sealed class CommitCut(PositionLedger ledger)
         foreach (var pending in sealedFragments)
             foreach (var checkpoint in pending.Checkpoints) HeldOf(checkpoint)++;
 
-        // A fragment that waits also holds back its checkpoints, and others may have to wait for them. So this is
-        // repeated until nothing changes.
+        // Repeat until nothing changes: a waiting fragment holds back its checkpoints, which can make others wait.
         var waiting = new bool[sealedFragments.Count];
         while (MarkWaiting(sealedFragments, waiting)) { }
-        _held.Clear(); // otherwise the checkpoints would survive the garbage collection after the commit
+        _held.Clear(); // release the checkpoints, so that they can be garbage collected after the commit
 
         var kept = 0;
         for (var i = 0; i < waiting.Length; i++)

@@ -40,7 +40,7 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
         lock (_gate)
         {
             if (checkpoint.Notes.Count > 0) _noted.Add(checkpoint);
-            // A checkpoint from an earlier run of the source changes nothing.
+            // Ignore the checkpoint if its source has been forgotten meanwhile.
             if (!_progress.TryGetValue(checkpoint.Source, out var progress)) return;
             _changed.Add(progress);
         }
@@ -145,7 +145,7 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
         lock (_gate)
         {
             if (_progress.Remove(source, out var progress)) _changed.Remove(progress);
-            // A dictionary never shrinks by itself, and pruning may remove hundreds of thousands.
+            // Shrink the dictionary, which never does so by itself, because very many sources may be forgotten.
             if (_progress.Capacity > CapacityKept && _progress.Count < _progress.Capacity / 4) _progress.TrimExcess();
         }
     }

@@ -65,8 +65,8 @@ internal sealed class BatchCounter(
     /// <summary>The condition under which a counter has to test a stream's line.</summary>
     private enum Trigger : byte { Never, Always, Keyword, KeywordOrEscape }
 
-    /// <summary>If true, short-form counters choose their bucket by the line's timestamp, like all other counters,
-    /// instead of using bucket 0.</summary>
+    /// <summary>If true, the counters of short-form rules choose the time bucket by a line's timestamp. Otherwise they
+    /// use bucket 0, which the caller replaces with the time of reading.</summary>
     public bool IsReplay { get; init; }
 
     /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>
@@ -109,7 +109,7 @@ internal sealed class BatchCounter(
     {
         ref var entry = ref batch[at];
         var (counter, matcher) = (counters[number], _matchers[number]);
-        // On a host, the writers decide the tenant of a line that has none.
+        // Skip lines of other tenants. A line without a tenant passes, because in a fleet the writers choose it.
         if (counter.Spec.Tenants.Count > 0 && tenant.Length > 0 && !counter.Spec.Tenants.Contains(tenant)) return;
         var line = batch.Line(entry);
         matcher.Timestamp = entry.Timestamp;

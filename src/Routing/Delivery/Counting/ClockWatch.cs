@@ -7,7 +7,8 @@ internal sealed class ClockWatch(TimeProvider time)
     /// buckets.</summary>
     private const long StepMsMin = 2000;
 
-    /// <summary>A longer pause between the readings of the two clocks could look like a step.</summary>
+    /// <summary>The longest allowed pause between reading the monotonic and the wall clock. A longer one could look
+    /// like a clock step.</summary>
     private const long PauseMsMax = 500;
 
     private long _wallMs = time.GetUtcNow().ToUnixTimeMilliseconds();

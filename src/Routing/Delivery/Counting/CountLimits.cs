@@ -18,8 +18,8 @@ internal static class CountLimits
     /// <summary>The most buckets of all series together, at 24 bytes each.</summary>
     public const int BucketsMax = 600_000;
 
-    /// <summary>The most buckets of one series. Only late counts can reach it, and their oldest buckets are then
-    /// dropped.</summary>
+    /// <summary>The most buckets of one series. Only counts that could not be reported in time reach it, and their
+    /// oldest buckets are then dropped.</summary>
     public const int SeriesBucketsMax = 4000;
 
     /// <summary>The limits for late counts, which left their window while a node could not report them.</summary>
@@ -40,8 +40,8 @@ internal static class CountLimits
     /// <summary>The most kinds of error that a node reports for one service and rule in a period.</summary>
     public const int KindsPerPeriodMax = 2000;
 
-    /// <summary>A service with more than <see cref="KindsBeforeFlood"/> kinds in a period may fill only
-    /// <see cref="FloodGroupsMax"/> groups, which leaves a fifth for other services.</summary>
+    /// <summary>A service with more than <see cref="KindsBeforeFlood"/> kinds of error in a period adds no more once
+    /// its rule and tenant have <see cref="FloodGroupsMax"/> groups. That leaves a fifth for other services.</summary>
     public const int KindsBeforeFlood = 100, FloodGroupsMax = GroupsMax / 5 * 4;
 
     /// <summary>The most sources whose unfinished last entry is buffered, and the most bytes of those
@@ -51,8 +51,8 @@ internal static class CountLimits
     /// <summary>How long an entry waits for its next line while its source is blocked.</summary>
     public const long BlockedEntryMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>The longest scope. The limit is low because escaping can make a scope nine times as long in its group
-    /// key.</summary>
+    /// <summary>The longest scope of a service (its Compose project or namespace), in characters. Escaping can make it
+    /// nine times as long in a group key.</summary>
     public const int ScopeLengthMax = 100;
 
     public const int LabelLengthMax = 200, GroupLengthMax = 2000, ExampleBytesMax = 500;

@@ -180,7 +180,8 @@ internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int buck
         return null;
     }
 
-    /// <summary>The margin keeps two equal shares from evicting each other in turns.</summary>
+    /// <summary>Whether one weight exceeds the other by a margin, which keeps two equal partitions from evicting each
+    /// other in turns.</summary>
     private static bool IsClearlyLarger(int weight, int other) => weight > other + other / 4 + 2 * SeriesWeight;
 
     private CountSeries Insert(CountSeries series)

@@ -25,7 +25,7 @@ internal sealed class EarlyLines
             return;
         }
 
-        // The copy must not keep the source's position from being committed.
+        // Release the copy's checkpoint, so that it does not keep the source's position from being committed.
         var copy = batch.Copy();
         copy.Checkpoint?.Release();
         copy.Checkpoint = null;

@@ -10,7 +10,7 @@ namespace Weir.Routing.Delivery.Counting;
 /// exception. For one thread at a time.</summary>
 internal sealed class ExampleLines
 {
-    /// <summary>The lines of other streams that may lie between two lines of an entry.</summary>
+    /// <summary>The most lines of other streams that may lie between two lines of an entry.</summary>
     private const int GapMax = 50;
 
     private readonly ArrayBufferWriter<byte> _entry = new();
@@ -22,7 +22,7 @@ internal sealed class ExampleLines
     /// <param name="text">The line's text after the rule's stages.</param>
     public string Create(LogBatch batch, int index, ReadOnlySpan<int> targetOf, ReadOnlySpan<byte> text)
     {
-        // A rule that formats its lines chooses what its alerts show.
+        // If the rule's stages have rewritten the line, show that text without adding an exception.
         if (!text.SequenceEqual(batch.Line(batch[index]))) return Cut(text, CountLimits.ExampleBytesMax);
         using var plain = PlainText.StripColours(Join(batch, index, targetOf));
         var entry = plain.Bytes;

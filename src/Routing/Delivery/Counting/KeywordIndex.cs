@@ -24,7 +24,8 @@ internal sealed class KeywordIndex
         foreach (var same in owners.GroupBy(one => one.word, one => one.counter, StringComparer.OrdinalIgnoreCase))
         {
             var (word, counters) = (Encoding.ASCII.GetBytes(same.Key), same.ToArray());
-            // Two neighbouring pieces cover even and odd positions. They end where a value does, as in "level":"error".
+            // Index two adjacent 4-byte pieces of the keyword, because Find probes only even positions. Take them from
+            // its end, without punctuation, where the rarer value is in "level":"error".
             var last = Math.Max(same.Key.TrimEnd('"', ' ', ':', '=').Length - WordLengthMin, 0);
             Add(word.AsSpan(last), word, last, counters);
             if (last > 0) Add(word.AsSpan(last - 1), word, last - 1, counters);
@@ -75,6 +76,6 @@ internal sealed class KeywordIndex
         _probes[Hash(piece)] = new Probe(piece, word, offset, counters, _probes[Hash(piece)]);
     }
 
-    /// <param name="Offset">The position of the piece in the word.</param>
+    /// <param name="Offset">The position of the four bytes of <c>Piece</c> in the keyword.</param>
     private sealed record Probe(uint Piece, byte[] Word, int Offset, int[] Counters, Probe? Next);
 }

@@ -42,7 +42,7 @@ internal static class KindExample
             var line = grammar.Read(Encoding.UTF8.GetBytes(all[i].TrimEnd()), previous);
             var frame = line.Frame;
             isPython |= line.Role == TraceRole.Traceback;
-            // Python prints the source below its frame, and Go the function above.
+            // Also drop a library frame's other line: Python prints source below the frame, and Go the function above.
             var isSource = isInLibrary && line.Role == TraceRole.TracebackSource;
             isInLibrary = frame.IsFound ? i > 0 && (frame.IsLibrary || frame.IsGenerated) : isSource;
             if (frame.IsFound && !isInLibrary) lastOwnFrame = own.Count;
@@ -51,7 +51,7 @@ internal static class KindExample
         }
 
         if (lastOwnFrame < 0) return [.. all.Take(LinesMax)];
-        // Python's innermost frame is its last, and its source and the exception follow it.
+        // Python prints the innermost frame last, so keep the lines around the application's last frame.
         var start = isPython ? Math.Max(1, lastOwnFrame + 4 - LinesMax) : 1;
         return [own[0], .. own.Skip(start).Take(LinesMax - 1)];
     }

@@ -13,7 +13,8 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
     /// <summary>The fields that follow the fingerprint; null if the node or the evaluator runs 0.5.0.</summary>
     public KindDetails? Details { get; init; }
 
-    /// <summary>A Compose project or a namespace. "" if the lines have none, and from a node before 0.10.0.</summary>
+    /// <summary>The service's Compose project or namespace. Empty if the lines have none, or the node is older than
+    /// 0.10.0.</summary>
     public string Scope { get; init; } = "";
 
     /// <summary>Chooses the fingerprint to report. An evaluator of 0.5.0 must get the former fingerprint that it
@@ -66,11 +67,11 @@ internal sealed class KindDetails(ErrorIdentity identity)
     /// <summary>From <see cref="ErrorFingerprint.GetFormerKind"/>; 0 from a node of 0.6.0.</summary>
     public ulong FormerKind { get; init; }
 
-    /// <summary>The service's name if the key has its former one, under which its errors are known; otherwise "".
-    /// </summary>
+    /// <summary>The service's current name, if the key uses its former name because its errors are known under that.
+    /// Otherwise empty.</summary>
     public string RenamedService { get; init; } = "";
 
-    /// <summary>The name that only 0.9.0 gave to the service of a pod; otherwise "".</summary>
+    /// <summary>The service name that release 0.9.0, and no other, gave to this pod; empty if there is none.</summary>
     public string FormerWorkload { get; init; } = "";
 
     /// <summary>The workload, if the lines are labelled with another name; otherwise "".</summary>

@@ -82,8 +82,8 @@ internal sealed class ReportedKinds(ServiceIdentity service)
 
     public string Scope => service.Scope;
 
-    /// <summary>Masks the words that have proved to be data, so that user names do not use up the period's reports.
-    /// </summary>
+    /// <summary>Masks the words of an error message that vary like data, so that errors that differ only in a user name
+    /// are not all reported as separate kinds.</summary>
     public Wording MaskData(in Wording wording)
     {
         if (wording.Count == 0) return wording;
@@ -97,7 +97,7 @@ internal sealed class ReportedKinds(ServiceIdentity service)
     {
         lock (_gate)
         {
-            // Another thread can still be in the previous period. Only a step of the clock goes back further.
+            // Start a new period, unless the caller is just one period behind, as a slow thread can be.
             if (period > _period || period < _period - 1)
             {
                 _byCounter.Clear();

@@ -7,7 +7,7 @@ namespace Weir.Routing.Delivery.Counting;
 /// allocate nothing. For one thread at a time.</summary>
 internal sealed class RecentGroups(CounterSpec spec)
 {
-    // Together with the keys, about 256 KiB for a counter with many long groups.
+    // These limits keep the cache at about 256 KiB, even for a counter with many long groups.
     private const int GroupsMax = 256, IdentityLengthMax = 256;
 
     private readonly char[] _identity = new char[IdentityLengthMax];

@@ -238,7 +238,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private IEnumerable<Fault?> FindFaults()
     {
-        // A host may share the writers' configuration without having their files.
+        // Report a broken tenants file only on nodes that push. A host may have the configuration without the file.
         if (Tenants.BrokenFile is { } file && (IsClusterWriter || !IsInCluster))
         {
             var isUnusable = file.Tenants is null;
@@ -281,7 +281,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             return RoleWarnings.FindOnWriter(options, _hasCollected);
         }
 
-        // Whether a setting matters depends on the writers' endpoints. Without any, the data waits anyway.
+        // Warn of ignored host settings only once the writers' endpoints are known, because it depends on those.
         var routes = Delivery.GetWriterRoutes(Id);
         var warning = routes.Count == 0 ? null : RoleWarnings.ListOnHost(options, routes).FirstOrDefault();
         LogRoleWarning(warning);

@@ -17,7 +17,7 @@ internal sealed class EndpointHistory(string component, ISourcePositions positio
     private const long Alone = 0;
     private const long Shared = 1;
 
-    // By endpoint name. It is ahead of the spool by one commit at most.
+    // The address of each endpoint name, and whether several endpoints have shared it.
     private readonly Dictionary<string, (string Address, bool IsShared)> _addresses = positions.List(component)
         .Where(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal))
         .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Context, note.Offset == Shared));
@@ -47,7 +47,7 @@ internal sealed class EndpointHistory(string component, ISourcePositions positio
     {
         foreach (var sharing in all.GroupBy(EndpointName.AddressOf, StringComparer.Ordinal))
         {
-            // An address stays shared permanently, because it is not known later which endpoint a name belonged to.
+            // Once endpoints have shared an address, it stays marked as shared: their old names cannot be told apart.
             var isShared = sharing.Count() > 1 || _addresses.Values.Contains((sharing.Key, true));
             foreach (var endpoint in sharing) Note(EndpointName.Of(endpoint), sharing.Key, isShared);
         }

@@ -16,7 +16,7 @@ internal sealed class EndpointSuccession(string component, ISourcePositions posi
     // The account value of a named endpoint, which never has a successor. No account hash is this large.
     private const long NoAccount = long.MaxValue;
 
-    // By name. The endpoints that are configured have no successor. Ahead of the spool by one commit at most.
+    // The account hash and the successor of each endpoint name. Configured endpoints have an empty successor.
     private Dictionary<string, (long Account, string Successor)> _notes = positions.List(component)
         .Where(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal))
         .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Offset, note.Context));

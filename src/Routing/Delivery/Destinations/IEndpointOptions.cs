@@ -13,6 +13,7 @@ public interface IEndpointOptions
     /// <summary>Tenant of entries that have none; "" for none.</summary>
     string TenantId { get; }
 
-    /// <summary>Whether successes are checked for coming from a receiver.</summary>
+    /// <summary>Whether Weir checks that successful responses come from a real receiver, and not from a site that
+    /// accepts anything.</summary>
     bool VerifyReceiver => true;
 }

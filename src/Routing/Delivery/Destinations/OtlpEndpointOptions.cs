@@ -39,7 +39,8 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     /// <inheritdoc/>
     public string TenantId => "";
 
-    /// <summary>Over gRPC, the status of a response shows that a receiver has answered.</summary>
+    /// <summary>False for gRPC, where the status of a response already shows that a real receiver has
+    /// answered.</summary>
     bool IEndpointOptions.VerifyReceiver => !IsGrpc && Client is not OtlpHttpClientOptions { VerifyReceiver: false };
 
     [Argument("signal")]

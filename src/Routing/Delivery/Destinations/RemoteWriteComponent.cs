@@ -72,8 +72,8 @@ public sealed class RemoteWriteComponent(
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
-        // Begin a round before the guard starts, to mark the first scrapes that it sees, and again afterwards, to wait
-        // for one scrape of each target.
+        // Restart the tracking of unscraped targets before the guard starts, to mark the first scrapes that it sees.
+        // Restart it again afterwards, to wait for one scrape of each target.
         if (options.SeriesGuard is not null) Events.UnscrapedTargets.BeginRound(Host.Time);
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints) with
         {
