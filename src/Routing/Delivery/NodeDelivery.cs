@@ -224,7 +224,7 @@ public sealed class NodeDelivery : IAsyncDisposable
             }
             finally
             {
-                // Some letters may have been stored before a failure.
+                // Load the new fragments even after a failure, because some letters may have been resent.
                 var resent = letters.Select(letter => letter.Lane.Whole).ToHashSet();
                 await _lanes.LoadAsync(
                     [], _stop.Token, backlog => resent.Contains(backlog.Lane.Whole) ? backlog.LastId : 0);

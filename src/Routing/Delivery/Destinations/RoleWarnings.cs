@@ -36,7 +36,7 @@ internal static class RoleWarnings
     /// <returns>The warnings, most urgent first; empty if all settings have an effect.</returns>
     public static IEnumerable<Fault> ListOnHost(object options, IReadOnlyList<EndpointRoute> writers)
     {
-        // With from_context, a host needs the client block to know which value to pass on.
+        // Warn that the client block is ignored, unless it uses from_context, which a host needs to pass values on.
         if (options is IOtlpExporterOptions { ClientOptions: { Passed: null } })
             yield return DestinationFaults.ClientIgnored.Create();
 
@@ -48,7 +48,7 @@ internal static class RoleWarnings
 
         var changed = endpoints.SelectMany(ListChanged).ToList();
         var ignored = changed.Except(Collecting).Except(Shared).ToList();
-        // An endpoint that has settings for collecting needs a url to be valid.
+        // Do not report url and name if the endpoint block is needed for other settings: it is invalid without a url.
         var isNeeded = changed.Except(ignored).Any();
         if (isNeeded || options is WriteOptions { Endpoints: [{ Url: OwnStoreUrl }] })
             ignored.RemoveAll(name => name is "url" or "name");
@@ -56,7 +56,7 @@ internal static class RoleWarnings
         var fault = DestinationFaults.IgnoredOnHost.Create(Join(ignored))
             .With(isNeeded ? "is_needed" : "is_unneeded", true);
 
-        // The data still goes where the file says, if the writers have the same endpoints.
+        // It is only a note if the writers have the same endpoints, because the data then goes where the file says.
         var areShared = endpoints.All(endpoint =>
             writers.Any(route => route.Predecessors.Contains(EndpointName.Of(endpoint))));
         yield return areShared ? fault.With("is_shared", true) with { Level = FaultLevel.Note } : fault;

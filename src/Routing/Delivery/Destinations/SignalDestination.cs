@@ -41,7 +41,7 @@ internal sealed class SignalDestination(
     public ValueTask SetBackendsAsync(
         IReadOnlyList<OtlpEndpointOptions> backends, RecordRouter router, PassedValue? passed)
     {
-        RemembersNames = false; // a backlog under any other name is redistributed instead
+        RemembersNames = false; // backlogs of removed backends are redistributed, not inherited
         return ApplyAsync(
             backends, endpoints => SettingsOf(endpoints, passed) with { Router = router, IsLocal = true });
     }
@@ -51,7 +51,7 @@ internal sealed class SignalDestination(
 
     private protected override long? GetAccount(OtlpEndpointOptions endpoint)
     {
-        // Existing spools have this hash without the username_file of otelcol.auth.basic.
+        // Leave username_file out of the hash, so that it matches the hashes that existing spools have stored.
         var http = endpoint.Http;
         if (http.BasicAuth is { } basic) http = http with { BasicAuth = basic with { UsernameFile = "" } };
         return EndpointAccount.Hash(endpoint, endpoint.Headers, http, EndpointTenantOptions.None);

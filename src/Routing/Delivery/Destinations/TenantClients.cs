@@ -23,7 +23,7 @@ internal sealed class TenantPushClient(TenantTable tenants, IPushClient endpoint
     private async ValueTask<PushAnswer> SendAsync(string tenant, Func<IPushClient, ValueTask<PushAnswer>> push)
     {
         var list = tenants.Current;
-        // The lane's gate has checked this, but the tenant may have been removed since.
+        // Check the tenant's rule again, because its entry may have been removed since the lane checked it.
         if (list.GetRule(tenant) != TenantRule.Send)
             return new(PushOutcome.NotSent, 0, default, list.GetHold(tenant).Cause);
         try

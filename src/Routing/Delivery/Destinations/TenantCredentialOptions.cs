@@ -60,7 +60,7 @@ public sealed record TenantCredentialOptions : IValidated
         if (OAuth2 is { HasSecret: false }) problems.Add("oauth2", "client_secret or client_secret_file is required");
         foreach (var name in Headers.Keys)
         {
-            // An invalid name is not quoted: it is often a name and its secret value.
+            // Do not show an invalid header name in the message: it often contains the secret value too.
             if (!HeaderNames.IsValid(name)) problems.Add("headers", "a key is not a valid header name");
             else if (HeaderNames.IsReserved(name) || IsTenantHeader(name))
                 problems.Add("headers", $"Weir sets the header {name} itself", "use id, basic_auth or authorization");

@@ -57,13 +57,13 @@ internal sealed class TenantDirectory(
     public void Wake() => _changed.Set();
 
     /// <summary>Reloads the tenant files when they change, until it is cancelled.</summary>
-    /// <param name="period">Longest time between two rounds.</param>
-    /// <param name="refreshed">Called after each round.</param>
+    /// <param name="period">The longest time between two checks of the files.</param>
+    /// <param name="refreshed">Called after each check of the files.</param>
     public async Task RunAsync(TimeSpan period, Action refreshed, CancellationToken cancel)
     {
         while (true)
         {
-            // A new watch each round: a file that was replaced by a rename is another inode.
+            // Watch the files anew each time, because a file that was replaced by a rename has another inode.
             using var watch = _files is { Count: > 0 } watched ? files.Watch(watched.Keys, _changed.Set) : null;
             await RefreshAsync(cancel);
             refreshed();

@@ -35,7 +35,7 @@ internal sealed class TenantRetries(ISettingFiles files, Func<IEnumerable<LaneSt
             var current = (options, await HashSecretsAsync(options, cancel));
             // The credentials that a newly rejected lane has used are unknown, so it gets one early retry.
             var isDue = before.TryGetValue(id, out var last) ? last != current : lane.State == LaneState.Misconfigured;
-            // A lane in the middle of a push cannot be woken, and may be using the old credentials.
+            // If the lane cannot be woken because it is pushing, perhaps with the old credentials, keep its retry due.
             _tried[id] = isDue && !pauses.Retry(id) ? null : current;
         }
     }

@@ -82,7 +82,7 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
             var tenant = mistake is null || IsSendable(gap)
                 ? RecordReader.ReadSecret<TenantOptions>(item, place, out problem) : null;
             var findings = tenant is null ? mistakes.Held : mistakes.Suspect;
-            // A tenant that is invalid without its empty value must not stop the others.
+            // If the mistake makes the tenant invalid, read only its id. It is then held, and the other tenants work.
             if (tenant is null && mistake is not null)
             {
                 var onlyId = new ObjectValue(((ObjectValue)item).Fields.Where(field => field.Key == "id"));

@@ -18,7 +18,7 @@ internal sealed class OpenFragment
 
     private readonly List<Checkpoint> _checkpoints = [];
     private readonly List<(ILossCounter Source, int Lines)> _unrepeatable = [];
-    // Ledger counts of the lines that have no position.
+    // The ledger counts of the lines that have no checkpoint, by how they arrived.
     private readonly List<(string Arrival, long Lines, long Bytes)> _came = [];
     private readonly StreamTally _streams = new();
     private readonly CompressedPieces _pieces = new();

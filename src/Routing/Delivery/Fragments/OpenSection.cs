@@ -9,15 +9,14 @@ namespace Weir.Routing.Delivery.Fragments;
 /// <remarks>A large buffer is rented only while it contains something, so an idle tenant costs little.</remarks>
 internal sealed class OpenSection
 {
-    // The smallest buffer, so that a thousand tenants with a few lines each do not each use a large one. A buffer of
-    // this size is kept between fragments, because the pool has only some dozens and the garbage collector would move
-    // each new one twice.
+    // The smallest buffer size. It is low so that many tenants with few lines use little memory. Such a buffer is kept
+    // between fragments, because the pool has only a few dozen, and new ones would burden the garbage collector.
     private const int BufferBytesMin = 4 * 1024;
 
     private const int AdoptedBytesMin = 64 * 1024;
 
-    // A piece of this size compresses as well as a whole fragment, and is compressed while it is still in the CPU
-    // cache.
+    // The size from which buffered bytes are compressed. Such a piece compresses as well as a whole fragment, and is
+    // still in the CPU cache.
     private const int PieceBytesMin = 128 * 1024;
 
     private readonly CompressedPieces _pieces = new();

@@ -29,7 +29,7 @@ internal static class SampleEncoder
     /// <summary>The maximum size of a piece. A single larger sample still gets a piece of its own.</summary>
     public const int PartBytesMax = 256 * 1024;
 
-    // A tag and a length of at most 5 bytes.
+    // The most bytes before a series in protobuf: a tag, and a length of up to 5 bytes.
     private const int HeaderBytesMax = 6;
 
     private const int BufferBytesMin = 16 * 1024;
@@ -43,7 +43,7 @@ internal static class SampleEncoder
         var (oldest, newest) = (long.MaxValue, long.MinValue);
         byte[] buffer = [];
         ReadOnlySpan<Label> lastLabels = [];
-        Range lastFields = default; // a range, not a span, because the buffer can be replaced
+        Range lastFields = default; // the previous series' encoded labels; not a span, as the buffer can be replaced
         while (next < samples.Batch.Count && count < countMax)
         {
             if (!samples.Has(next))

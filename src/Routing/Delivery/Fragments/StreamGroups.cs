@@ -14,7 +14,7 @@ internal sealed class StreamGroups
     private const int RecentPlaces = 32;
 
     private readonly Dictionary<LabelSet, int> _index = [];
-    private readonly int[] _recent = new int[RecentPlaces]; // caches the group of a label set, by its hash
+    private readonly int[] _recent = new int[RecentPlaces]; // caches group indexes, by the hash of the label set
     private Group[] _groups = new Group[16];
     private int[] _next = [];
     private int _count;

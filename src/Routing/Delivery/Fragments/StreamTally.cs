@@ -11,7 +11,7 @@ internal sealed class StreamTally
 {
     private readonly Dictionary<(LabelSet Labels, int Hour), HourTally> _counts = [];
     private LabelSet? _labels;
-    private long _start; // the start of the current slot, exclusive
+    private long _start; // the start of the current ten-second slot, exclusive
     private int _entries;
     private long _hash;
     private long _oldest = long.MaxValue;

@@ -9,9 +9,9 @@ internal sealed class AgeMarks(TimeProvider time)
     private readonly List<(long Id, long At)> _marks = [];
     private TimeSpan _spacing = TimeSpan.FromSeconds(1);
     private long _newestAt;
-    private TimeSpan _stopped; // how long the node was stopped after the first mark
+    private TimeSpan _stopped; // the node's downtime since the oldest fragment was stored
 
-    /// <summary>From the oldest mark to the newest fragment, less the time in which the node was stopped.</summary>
+    /// <summary>The time between storing the oldest and the newest fragment, without the node's downtime.</summary>
     public TimeSpan InputTime =>
         _marks.Count > 0 ? time.GetElapsedTime(_marks[0].At, _newestAt) - _stopped : TimeSpan.Zero;
 

@@ -12,7 +12,8 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
     // the time.
     private static readonly TimeSpan LogGapMin = TimeSpan.FromMinutes(5);
 
-    // While the spool fills, sources are released a few times as their batches shrink by compression.
+    // Blocking again within this time counts as the same event. While the spool fills, sources are released a few
+    // times, because their batches shrink by compression.
     private static readonly TimeSpan SameEventWithin = TimeSpan.FromSeconds(10);
 
     private readonly CommitterEvents _spool = new(events);

@@ -155,7 +155,8 @@ public sealed record DestinationSettings
     /// writer.</summary>
     public int Partitions { get; init; } = 1;
 
-    /// <summary>Marks the partitions after their number has changed. See <see cref="PartitionNumber"/>.</summary>
+    /// <summary>The generation of the partitions. It is 0, or their number if <c>min_shards</c> has changed, so that
+    /// the new lanes wait for the old ones. See <see cref="PartitionNumber"/>.</summary>
     internal int Layout { get; init; }
 
     internal int GetPartition(LabelSet stream) =>

@@ -33,7 +33,7 @@ internal sealed record DiscardMark(LaneKey Lane, long LastId, StreamFilter Strea
         }
         catch (LogQlException)
         {
-            return null; // written by a later release: the lines are delivered after all
+            return null; // a later release wrote this selector; ignore the discard
         }
     }
 }

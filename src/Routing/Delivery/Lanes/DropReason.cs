@@ -35,7 +35,7 @@ public static class DropReason
     /// <summary>The tenant id cannot be sent, is invalid for the endpoint, or exceeds the limit of tenants.</summary>
     internal const string TenantRefused = "tenant_refused";
 
-    /// <summary>The lane's parked queues are full.</summary>
+    /// <summary>The writers have parked (stored for a later retry) as much of the lane's data as they may.</summary>
     public const string ParkedFull = "parked_full";
 
     /// <summary>A dead letter was resent, and its endpoint is no longer configured. Or a destination has no endpoint,

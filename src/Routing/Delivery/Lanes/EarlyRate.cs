@@ -7,7 +7,7 @@ internal sealed class EarlyRate(TimeProvider time)
     // The rate is unknown for this long, because the first pushes use the endpoint's burst allowance.
     private static readonly TimeSpan TimeMin = TimeSpan.FromSeconds(3);
 
-    // By then, the moving average has reached 95 % of the real rate.
+    // After this long, the lane's moving average is used instead, because it has reached 95 % of the real rate.
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(90);
 
     private long? _startedAt;

@@ -76,7 +76,7 @@ internal sealed class FragmentProgress
     public FragmentProgress PutInDoubt() =>
         new(_ranges.Select(range => range.IsWaiting ? range with { State = EntryState.InDoubt } : range));
 
-    /// <summary>The progress of a fragment that has only these entries.</summary>
+    /// <summary>Returns the progress for a fragment that consists of only the entries at these indexes.</summary>
     public FragmentProgress Select(int[] places) =>
         new(places.Select((place, index) => Find(place) with { First = index, Count = 1 }));
 

@@ -6,5 +6,5 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <param name="IsStalled">The lane makes too little progress. Otherwise the wait is ordinary backpressure, and ends
 /// in a moment.</param>
 /// <param name="IsAtReserve">The cause is the spool's budget, not the endpoint's own limit.</param>
-/// <param name="IsUrgent">The reserve is in use already.</param>
+/// <param name="IsUrgent">Whether the spool is so full that a part of its reserve is already used.</param>
 internal readonly record struct FullLane(LaneKey Lane, bool IsStalled, bool IsAtReserve, bool IsUrgent);

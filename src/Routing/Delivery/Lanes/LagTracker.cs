@@ -59,7 +59,7 @@ internal sealed class LagTracker(TimeProvider time)
     public void Update(long backlogBytes, TimeSpan lag, bool isTroubled)
     {
         if (IsSampleDue) _samples.Add(new Sample(time.GetTimestamp(), backlogBytes));
-        // A window of half the lag excludes the initial growth of a first read, and still evens out bursts.
+        // Compare with the backlog of half the lag ago. That skips the growth of a first read, and evens out bursts.
         var window = lag / 2 < LagMax ? lag / 2 : LagMax;
         while (_samples.Count > 1 && time.GetElapsedTime(_samples[1].At) >= window) _samples.RemoveAt(0);
 

@@ -44,7 +44,7 @@ internal sealed class LaneEvents(NodeEvents node)
         // Spans that reach the decision of tail sampling are not sent yet. The exporter counts those that are kept.
         var families = lane.Endpoint == LaneKey.Decision
             ? PushFamilies.OfTelemetry(new MetricRegistry(), "spans") : FamiliesOf(component);
-        // Alloy's alerts add the failed to the sent records, which matches only a series without a reason.
+        // Create the failure series without a reason, because Alloy's alerts add it to the sent records by label.
         if (families.IsTelemetry) families.FailedEntries!.With(component, host, tenant, "");
         // Export 0 before anything is rejected, because a dashboard panel without data looks broken.
         (families.FailedEntries ?? families.DroppedEntries).With(component, host, tenant, DropReason.IngesterError);

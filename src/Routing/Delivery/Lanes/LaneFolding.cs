@@ -13,7 +13,7 @@ internal static class LaneFolding
         var folded = new List<LaneStatus>();
         foreach (var whole in lanes.GroupBy(lane => lane.Lane.Whole))
         {
-            // A storm can span the shards. The shard with the largest backlog reports it.
+            // Report the storms once, on the shard with the largest backlog, because a storm can span several shards.
             List<LaneStatus> shards = [.. whole.GroupBy(GetShownKey).Select(Sum)];
             var largest = shards.IndexOf(shards.MaxBy(shard => shard.BacklogBytes)!);
             shards[largest] = shards[largest] with { Storms = findStorms([.. whole]) };

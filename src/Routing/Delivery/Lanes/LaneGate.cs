@@ -18,8 +18,8 @@ internal sealed class LaneGate(TenantGate tenant, bool isSide) : IPushGate
     {
         if (isSide && !tenant.Priority.TryTakeTurn(this))
         {
-            // Join the queue only if a limit is configured. Otherwise the queue of side lanes would outlast its cause,
-            // and slow all of them.
+            // Reserve a turn only if the tenant has limits. Otherwise side lanes would keep queuing behind each other
+            // after the throttling has ended.
             if (tenant.HasLimits) tenant.Priority.AddClaim(this, Yield.Wait);
             return Yield;
         }
@@ -33,7 +33,7 @@ internal sealed class LaneGate(TenantGate tenant, bool isSide) : IPushGate
     public void Leave(int lineBytes)
     {
         tenant.Leave(lineBytes);
-        tenant.Priority.AddClaim(this, TimeSpan.Zero); // NoteAccepted removes this claim
+        tenant.Priority.AddClaim(this, TimeSpan.Zero); // keep priority unless the push is accepted
     }
 
     public void NoteAccepted()

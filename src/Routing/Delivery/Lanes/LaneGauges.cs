@@ -48,7 +48,7 @@ internal sealed class LaneGauges(MetricRegistry metrics, Func<IReadOnlyList<Lane
         var all = lanes();
         _remoteWrite.Collect(all);
         var shown = new HashSet<LaneKey>();
-        // A lane may have a part in each of several shards.
+        // Group the statuses by lane, because a writer has one for each shard that carries the lane.
         foreach (var parts in all.GroupBy(status => status.Lane))
         {
             shown.Add(parts.Key);

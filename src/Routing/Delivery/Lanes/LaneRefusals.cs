@@ -27,7 +27,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 
     public void Add(DeadLetter letter)
     {
-        // Prometheus names no series in this response, and the second sender cannot be found without one.
+        // For duplicate samples, name a series: Prometheus's response has none, and it helps to find the second sender.
         var isDuplicate = FragmentKinds.Of(lane.Destination) == FragmentKind.RemoteWrite
             && Rejections.Classify(letter.Detail) == RejectionFaults.DuplicateSamples;
         var example = isDuplicate ? FindSeries(letter) : null;
@@ -48,7 +48,8 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             var isPartial = reason == DropReason.PartlyStored && wire != FragmentKind.LokiPush;
             var fate = isPartial ? PartlyStored : "become dead letters";
             var kind = Rejections.Classify(lane.Tenant, reason, detail);
-            // The usual remedy for "too far behind", a resend to time shards, would duplicate lines that may be stored.
+            // Report lines that may be stored as unconfirmed, because the remedy for "too far behind" could duplicate
+            // them.
             var isLookedUp = reason == DropReason.Unconfirmed && wire == FragmentKind.LokiPush;
             if (isLookedUp && kind == RejectionFaults.TooFarBehind) kind = RejectionFaults.Unconfirmed;
             if (wire == FragmentKind.OtlpLogs && kind == RejectionFaults.TooFarBehind)
@@ -76,7 +77,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             // Reset the tallies, so that the status shows the reason of rejections after the resend first.
             for (var i = 0; i < _kinds.Count; i++) _kinds[i] = _kinds[i] with { Entries = 0 };
             long rest = time.GetUtcNow() - letter.At < LaneStatus.Lately ? letter.Entries : 0;
-            for (var age = 1; age <= Buckets; age++) // the oldest first
+            for (var age = 1; age <= Buckets; age++) // subtract from the oldest minute first
             {
                 ref var bucket = ref _lately[(_bucket + age) % Buckets];
                 var taken = Math.Min(bucket, rest);
@@ -94,7 +95,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             var lately = _lately.Sum();
             var main = lately > 0 ? _kinds.MaxBy(tally => tally.Entries)?.Fault : null;
             main = main?.With("is_mixed", _kinds.Count(tally => tally.Entries > 0) > 1);
-            // Throttling can last for hours, and must not hide why entries are rejected meanwhile.
+            // Show the rejections instead of a rate limit, because throttling can last for hours and would hide them.
             return (status.Fault is null || status.Fault.Kind == EndpointFaults.RateLimited
                 ? status.With(main) : status) with
             {

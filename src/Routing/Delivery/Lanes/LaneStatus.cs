@@ -26,8 +26,8 @@ public enum LaneState : byte
     /// <summary>An operator has paused the lane.</summary>
     Paused,
 
-    /// <summary>The lane is sending fragments that were parked while the endpoint accepted nothing. New fragments wait
-    /// behind them.</summary>
+    /// <summary>The lane is sending fragments that the writers stored away (parked) while the endpoint accepted
+    /// nothing. New fragments wait behind them.</summary>
     Draining,
 }
 
@@ -59,7 +59,8 @@ public sealed record LaneStatus(
     /// are not paused.</summary>
     public TimeSpan LookupsOffFor { get; init; }
 
-    /// <summary>Whether so much data is parked that agents keep new fragments in their own spools.</summary>
+    /// <summary>Whether so much of the lane's data is stored away (parked) for a retry that agents keep new fragments
+    /// in their own spools.</summary>
     public bool HoldsBack { get; init; }
 
     /// <summary>The source components that have stopped reading because this lane's backlog is full.</summary>

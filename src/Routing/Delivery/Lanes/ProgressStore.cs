@@ -49,7 +49,7 @@ internal sealed class ProgressStore
     {
         lock (_gate)
             if (!_lanes.ContainsKey(lane)) return null;
-        var name = FragmentName.Of(fragment); // a checksum, so not under the lock that all lanes share
+        var name = FragmentName.Of(fragment); // computes a checksum, so do it outside the lock
         lock (_gate) return _lanes.GetValueOrDefault(lane)?.GetValueOrDefault(name);
     }
 
@@ -83,7 +83,7 @@ internal sealed class ProgressStore
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            // The committer reports a disk that does not answer.
+            // Give up waiting. The committer reports a disk that does not respond.
         }
     }
 

@@ -33,8 +33,7 @@ internal sealed record PushFamilies(
 
     private static readonly double[] Ages = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800, 7200];
 
-    // As in Alloy, only the histograms for lines have a tenant label. Tenants times statuses times buckets make many
-    // series.
+    // Creates the families for lines. As in Alloy, only their histograms have a tenant label, which makes many series.
     public static PushFamilies OfLines(MetricRegistry metrics) => new(
         metrics.Counter("loki_write_sent_bytes_total", "Compressed bytes that endpoints accepted.",
             "component_id", "host", "tenant"),

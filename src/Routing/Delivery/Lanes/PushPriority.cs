@@ -6,18 +6,19 @@ namespace Weir.Routing.Delivery.Lanes;
 /// expires, so a lane that keeps failing does not stop the others.</remarks>
 internal sealed class PushPriority(TimeProvider time)
 {
-    // How long a claim lasts. It covers the first retries after a 429, and is about as long as Loki's default burst
-    // takes to refill.
+    // How long a lane keeps its priority (a claim) after a push was held back. It covers the first retries after a 429,
+    // and is about as long as Loki's default burst takes to refill.
     private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(1.5);
 
-    // Under constant claims of shared lanes, the side lanes still get one push in this time.
+    // Side lanes get at least one push in this time, even if shared lanes have priority throughout.
     private static readonly TimeSpan StarvedAfter = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly List<Claim> _claims = []; // the oldest first
     private long? _yieldingSince; // since when side lanes have yielded to shared lanes
 
-    /// <summary>Adds a claim, or extends one without losing its place.</summary>
+    /// <summary>Gives a lane priority for its next push, or extends that priority without losing its place in the
+    /// queue.</summary>
     /// <param name="wait">The time until the lane asks again, if it is known.</param>
     public void AddClaim(LaneGate lane, TimeSpan wait)
     {
@@ -31,7 +32,7 @@ internal sealed class PushPriority(TimeProvider time)
         }
     }
 
-    /// <summary>Removes a lane's claim, once its push has begun or was accepted.</summary>
+    /// <summary>Ends a lane's priority, once its push has begun or was accepted.</summary>
     public void RemoveClaim(LaneGate lane)
     {
         lock (_gate)

@@ -9,7 +9,7 @@ internal sealed class RemoteWriteGauges(MetricRegistry metrics)
     private HashSet<SeriesKey> _pendingShown = [];
     private HashSet<SeriesKey> _sentShown = [];
 
-    // Created on first use, so that a node without samples does not list them.
+    // The gauges are created on first use, so that a node without samples does not export them.
     private MetricFamily Pending => PushFamilies.CreatePendingSamples(metrics);
 
     private MetricFamily NewestSent => PushFamilies.CreateNewestSent(metrics);
@@ -21,8 +21,8 @@ internal sealed class RemoteWriteGauges(MetricRegistry metrics)
         CollectNewestSent(lanes);
     }
 
-    /// <summary>The labels that the lane's other series have. A lane that does not push has only an endpoint name.
-    /// </summary>
+    /// <summary>Returns the metric labels of a lane, matching those of its other metrics. A lane that does not push has
+    /// no URL, and uses its endpoint's name.</summary>
     private static SeriesKey GetKey(LaneStatus lane) =>
         lane.NewestSent?.Series.LabelValues is [var component, var url, var tenant]
             ? new SeriesKey(component, url, tenant)
@@ -52,8 +52,8 @@ internal sealed class RemoteWriteGauges(MetricRegistry metrics)
         _pendingShown = shown;
     }
 
-    /// <summary>Also gives each URL a series without a tenant. Alloy's queries for the delay subtract it from the
-    /// newest timestamp of the component, and find no match for a series with a tenant.</summary>
+    /// <summary>Sets the gauges of the newest sent timestamp, and adds one without a tenant for each URL. Alloy's
+    /// queries for the delay find no match for a series with a tenant.</summary>
     private void CollectNewestSent(List<LaneStatus> lanes)
     {
         var shown = new HashSet<SeriesKey>();
@@ -64,7 +64,7 @@ internal sealed class RemoteWriteGauges(MetricRegistry metrics)
         {
             if (ofUrl.Any(lane => GetKey(lane) == ofUrl.Key))
             {
-                // A lane without a tenant owns this series.
+                // A lane without a tenant already sets this series, so do not add or remove it here.
                 _sentShown.Remove(ofUrl.Key);
                 continue;
             }

@@ -9,11 +9,12 @@ internal static class SetAsideLimits
     /// <summary>The most compressed bytes, counting <see cref="FragmentOverheadBytes"/> for each fragment.</summary>
     public const long BytesMax = 64L << 20;
 
-    /// <summary>The header and index rows of a fragment, which outweigh a body with a single sample.</summary>
+    /// <summary>The bytes counted for a fragment's header and index rows, which outweigh a body with a single
+    /// sample.</summary>
     public const int FragmentOverheadBytes = 256;
 
-    /// <summary>The most compressed bytes of a witness entry, which has to fit in the response to a
-    /// heartbeat.</summary>
+    /// <summary>The most compressed bytes of a witness: an entry of another stream that tests whether the endpoint
+    /// works. It has to fit in the response to a heartbeat.</summary>
     public const int WitnessBytesMax = 32 * 1024;
 
     public static readonly TimeSpan RetryEvery = TimeSpan.FromMinutes(1);

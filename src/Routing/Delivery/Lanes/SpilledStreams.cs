@@ -10,7 +10,7 @@ internal sealed class SpilledStreams
     /// <summary>The most elements that are remembered, which is 64 KiB. Further fragments are decoded.</summary>
     private const int ElementsMax = 8192;
 
-    /// <summary>The memory for a fragment's record and for a section, as a number of elements.</summary>
+    /// <summary>The memory costs of remembering one fragment and one section, in units of one stream element.</summary>
     private const int FragmentCost = 8, SectionCost = 5;
 
     /// <summary>Smaller fragments are not remembered: they come from a slow source, so decoding them costs little in

@@ -6,7 +6,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// flowing.</summary>
 internal readonly record struct SpoolRoom(SpoolUsage Usage)
 {
-    // Four of the largest segment files, because the newest file is not reclaimed and commits are in progress.
+    // The reserve is a quarter of the budget up to this size. It fits four full segment files, because the newest file
+    // is not reclaimed and commits are in progress.
     private const long SmallReserveMax = 64L << 20;
 
     /// <summary>The reserve in bytes: a tenth of a large budget, or a quarter of a small one.</summary>

@@ -19,7 +19,7 @@ internal sealed class StreamFilter
         _filter = LogFilter.Parse(selector);
         Selector = selector;
 
-        // Loki has the same rule. Here it keeps {} from discarding a whole backlog.
+        // Reject a selector that matches the empty label set, as Loki does, so that {} cannot discard a whole backlog.
         if (_filter.Selects(_sets.Empty))
             throw new LogQlException(selector, 0, "at least one matcher must require a value that is not empty");
     }

@@ -9,7 +9,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
 {
     private const int LanesMax = 100_000;
 
-    /// <summary>The minimum waits before the retests after an inconclusive test.</summary>
+    /// <summary>The minimum waits before a URL is tested again, after each inconclusive test with an invalid
+    /// request.</summary>
     private static readonly TimeSpan[] RetestAfter =
         [TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(10)];
 
@@ -19,8 +20,9 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
 
     private readonly Lock _gate = new();
     private readonly SuccessRows _rows = new(positions, time);
-    private readonly Dictionary<string, Suspect> _suspects = []; // the lanes that keep their data
-    // other lanes by whose id an operator can vouch for a URL
+    // lanes that keep their data after a suspicious success
+    private readonly Dictionary<string, Suspect> _suspects = [];
+    // The URLs of lanes that keep sending, by lane id, so that an operator can still vouch for them.
     private readonly Dictionary<string, KnownUrl> _acceptable = [];
     private readonly Dictionary<string, Retest> _retests = []; // by URL
 
@@ -88,7 +90,7 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
             return !_retests.TryGetValue(url.Key, out var retest) || time.GetElapsedTime(retest.Since) >= retest.Wait;
     }
 
-    /// <summary>Records the test of a first success.</summary>
+    /// <summary>Records the result of testing a URL with an invalid request after its first success.</summary>
     /// <param name="shape">The shape of the push's response; null if there was no push.</param>
     /// <param name="result">The test's result; <see cref="UrlTest.None"/> if it was inconclusive.</param>
     public void NoteTest(KnownUrl url, SuccessShape? shape, UrlTest result)
@@ -112,8 +114,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         if (result == UrlTest.Succeeded) Tested?.Invoke();
     }
 
-    /// <summary>Records the result of a conclusive test by <c>weir doctor</c>. The flag never holds back a
-    /// lane.</summary>
+    /// <summary>Records whether the URL has accepted the invalid test request of <c>weir doctor</c>. This flag never
+    /// holds back a lane.</summary>
     /// <returns>False if the flag already had this value.</returns>
     public bool TrySetFlagged(KnownUrl url, bool isFlagged)
     {
@@ -199,7 +201,7 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
 
     private void Adopt(KnownUrl url, SuccessShape shape)
     {
-        // Any website can return "OK", so recording such a response could not distinguish two servers.
+        // Do not record a free-form body such as "OK" as the usual response, because any website can return it.
         if (shape.Body != SuccessBody.Other) _rows.SetRecord(url, new SuccessRecord(shape.ToStored()));
     }
 

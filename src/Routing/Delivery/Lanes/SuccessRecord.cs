@@ -4,13 +4,13 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>How one URL reports success. Immutable.</summary>
-/// <remarks>A gateway can route the tenants of one URL to different receivers. So the usual answer cancels a learned
-/// one for all lanes except the others that have learned it themselves.</remarks>
+/// <remarks>A gateway can route the tenants of one URL to different receivers, so other responses can be learned per
+/// lane. When a lane gets the usual response, only the lanes that learned another one themselves keep it.</remarks>
 /// <param name="Usual">The URL's first success response that was empty or a valid message of the protocol.</param>
 /// <seealso href="docs/formats/successes.md"/>
 internal sealed record SuccessRecord(SuccessShape Usual)
 {
-    /// <summary>The most learned shapes that are kept. The oldest is forgotten first.</summary>
+    /// <summary>The most additional success responses that are remembered. The oldest is forgotten first.</summary>
     private const int LearnedMax = 1000;
 
     private const string Version = "1";

@@ -47,7 +47,7 @@ internal sealed class SuccessRows
         var test = UrlTest.None;
         if (text.StartsWith(Version, StringComparison.Ordinal)) _ = Enum.TryParse(text[Version.Length..], out test);
 
-        // Any website can return "OK", so such a response could not distinguish two servers.
+        // Ignore a recorded free-form body such as "OK", because any website can return it.
         if (former?.Body == SuccessBody.Other) former = null;
         return new UrlFacts(
             _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey($"{url.Key}/upgraded"))

@@ -69,7 +69,8 @@ internal static class SuccessRules
         var isProven = facts.Test is UrlTest.Rejected or UrlTest.Accepted;
         if (record is not null && !shape.Matches(record.Usual))
         {
-            // The recorded answer may be that of another site, whose route has been corrected since.
+            // Trust a 204 where one is expected: the recorded response may have come from a wrong site, since
+            // corrected.
             var isCorrected = shape.Status == NoContent && url.ExpectsNoContent && !isProven;
             return isCorrected || record.HasLearned(lane, shape) ? SuccessKind.Trusted : SuccessKind.Unusual;
         }

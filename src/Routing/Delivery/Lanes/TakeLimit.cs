@@ -6,11 +6,11 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Limits how much a runner takes for one push or offer. It always gets at least one fragment.</summary>
 internal readonly record struct TakeLimit(int LineBytes)
 {
-    /// <summary>The number of batches that a catch-up takes at once, because each late stream costs one request in
-    /// every push.</summary>
+    /// <summary>How many batches of late lines a runner takes at once. Taking more saves requests, because each late
+    /// stream needs its own in every push.</summary>
     public const int CatchUpBatches = 16;
 
-    /// <summary>The most uncompressed bytes that a catch-up takes at once.</summary>
+    /// <summary>The most uncompressed bytes of late lines that a runner takes at once.</summary>
     public const int CatchUpBytesMax = 16 * 1024 * 1024;
 
     /// <summary>Fragments with an entry older than this count as late. If it is null, no fragment does.</summary>

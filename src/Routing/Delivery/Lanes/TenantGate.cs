@@ -11,19 +11,19 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
 
     private static readonly TimeSpan InFlightAskAgainAfter = TimeSpan.FromMilliseconds(20);
 
-    // Shorter waits are not reported, because every rate limit causes them.
+    // A lane reports its rate limit only for waits of at least this long, because every limit causes shorter ones.
     private static readonly TimeSpan ShownAfter = TimeSpan.FromSeconds(1);
 
     // The longest wait before a lane asks again, because its share changes with the number of writers.
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
-    // Only a fallback: a held lane is woken when its tenant is added.
+    // How often a lane whose tenant has no entry checks again. It is a fallback: adding the tenant wakes the lane.
     private static readonly TimeSpan HoldWait = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private TenantLimits? _limits;
     private double _tokens;
-    private double _sideDebt; // what the last push of a side lane has taken beyond the burst
+    private double _sideDebt; // the bytes by which a side lane's last push overdrew the token bucket
     private long _filledAt;
     private long _inFlight;
     private int _sharers = 1;
@@ -116,7 +116,7 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
         _filledAt = time.GetTimestamp();
         if (_tokens >= burst) _sideDebt = 0;
 
-        // A shared lane does not wait until a side lane has paid for a large push.
+        // A shared lane ignores the tokens that a side lane has overdrawn, so that a storm does not delay it.
         var needed = Math.Min(lineBytes, burst) - (isSide ? 0 : _sideDebt);
         if (_tokens >= needed)
         {

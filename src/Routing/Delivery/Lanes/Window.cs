@@ -6,8 +6,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Bounds the fragment bodies that all lanes together keep in memory for their writers.</summary>
 internal sealed class Window(long bytesMax = Window.BytesMax)
 {
-    /// <summary>8 MiB. At 50 MB/s of compressed bodies, that is a sixth of a second, which is longer than a group
-    /// commit.</summary>
+    /// <summary>The default limit, 8 MiB. At 50 MB/s of compressed data it lasts a sixth of a second, which is longer
+    /// than the time between two commits.</summary>
     public const long BytesMax = 8 * 1024 * 1024;
 
     private const int LargeReadsMax = 2;

@@ -53,8 +53,8 @@ public static class JoinedLedger
         ];
     }
 
-    /// <summary>Counts each fragment once that several writers received, because one of them crashed or
-    /// stalled.</summary>
+    /// <summary>Returns the outcomes of fragments in doubt. A fragment that several writers received, because one
+    /// crashed or stalled, is counted only once.</summary>
     /// <param name="doubtful">For each writer, the rows of the fragments that it received in doubt.</param>
     /// <param name="counted">The fragments that some writer has counted without doubt.</param>
     public static IReadOnlyList<HandoverRow> CountOnce(

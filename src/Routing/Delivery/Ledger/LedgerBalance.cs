@@ -37,8 +37,8 @@ public sealed record LedgerBalance
     /// <summary>The id of the node that read the lines; null in a total.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The destination of the lines. It is set only while the ledgers of several nodes are being
-    /// joined.</summary>
+    /// <summary>The destination of the lines; null if the balance covers several, or the destination was left
+    /// out.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Destination { get; init; }
 

@@ -31,8 +31,8 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
     private const string LinesDestination = "loki.write";
     private const string SamplesDestination = "prometheus.remote_write";
 
-    /// <summary>Far above any real count of an hour, and low enough that a host cannot overflow the fleet's sums.
-    /// </summary>
+    /// <summary>The highest count that a summary may contain. It is far above any real count of an hour, and low enough
+    /// that a host cannot overflow the fleet's sums.</summary>
     private const long CountMax = 1L << 44;
 
     /// <summary>Whether the rows name their tenants, as they do in a host's final report.</summary>
@@ -46,7 +46,7 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
     {
         if (ledger.Rows.Count == 0) return ByteString.Empty;
         var last = ledger.Rows.Max(row => GetHour(row.Hour));
-        // Writers reject a summary with an outcome that IsValid does not list.
+        // Leave out the unverified counts, because writers reject a summary with an outcome that IsValid does not list.
         var known = ledger.Rows.Where(row => row.Note.Outcome != LedgerOutcome.Unverified);
         for (var first = Math.Max(GetHour(ledger.Since), last - HoursMax); first <= last; first++)
         {

@@ -8,7 +8,8 @@ namespace Weir.Routing.Delivery.Ledger;
 /// reason.</summary>
 internal static class Losses
 {
-    /// <summary>Counts files, because the number of their unread lines is unknown.</summary>
+    /// <summary>The reason for a file that was removed before it was read to its end. It counts files, because the
+    /// number of unread lines is unknown.</summary>
     public const string FileRemoved = "file_removed";
 
     // These reasons count whole logs, because the number of their unread lines is unknown.

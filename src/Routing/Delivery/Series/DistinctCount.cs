@@ -33,7 +33,7 @@ internal sealed class DistinctCount
     /// registers.</summary>
     public const int ExactMax = 6000;
 
-    // A standard error of 1.04 / sqrt(32,768) = 0.57 %, so 2 % is 3.5 standard deviations.
+    // The number of HyperLogLog registers. It gives a standard error of 1.04 / sqrt(32,768) = 0.57 %.
     private const int Registers = 1 << 15;
 
     private uint[] _table = []; // open addressing; 0 is an empty slot

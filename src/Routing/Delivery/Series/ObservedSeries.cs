@@ -55,13 +55,13 @@ internal sealed class ObservedSeries(int scale = 1)
 {
     public const int ExamplesMax = 3;
 
-    // Bytes as encoded. Together 7.5 MiB, so that a node's response fits into one message: about 20,000 rows,
-    // 1,000,000 exactly counted series, and 50,000 labels.
+    // The limits on the encoded size of rows, series and labels. They add up to 7.5 MiB, which fits in one message:
+    // about 20,000 rows, 1,000,000 exactly counted series, and 50,000 labels.
     private const int RowBytesMax = 1536 << 10;
     private const int SeriesBytesMax = 4096 << 10;
     private const int LabelBytesMax = 2048 << 10;
 
-    // Tags, lengths and numbers.
+    // The encoded bytes of a row and of a label besides their text: protobuf tags, lengths and numbers.
     private const int RowOverhead = 40;
     private const int LabelOverhead = 24;
 

@@ -23,7 +23,8 @@ internal sealed class SeriesObservation(ObserveSeries order, bool pushes, TimePr
     /// <summary>When the observation began, by the monotonic clock.</summary>
     public long Started { get; } = time.GetTimestamp();
 
-    /// <summary>The field <c>sum</c> of a native histogram that is a stale marker.</summary>
+    /// <summary>The protobuf encoding of a native histogram's <c>sum</c> field when it holds a staleness
+    /// marker.</summary>
     private static ReadOnlySpan<byte> StaleSum => [0x19, 0x02, 0, 0, 0, 0, 0, 0xf0, 0x7f];
 
     public void Add(SentSamples sent)
@@ -72,7 +73,7 @@ internal sealed class SeriesObservation(ObserveSeries order, bool pushes, TimePr
         if (order.ByLabel.Length > 0) _ = series.TryGet(order.ByLabel, out value);
         key = new SeriesRowKey(metric, value);
         if (order.Metric.Length == 0) return true;
-        // Only the asking node sees all names, and can tell which of these candidates form one histogram.
+        // Also keep the metric's _bucket, _sum and _count series. The asking node decides if they form a histogram.
         var family = MetricFamilies.GetBase(metric);
         return family.SequenceEqual(_family) || family.SequenceEqual(order.Metric);
     }

@@ -22,7 +22,8 @@ internal sealed class BacklogGrowth(string service, double beganAt, double? earl
 {
     private const int RiseFactor = 4;
 
-    // Together with RiseFactor, this lets a service write a minute of its usual lines at once.
+    // Seconds of extra input that are allowed on top of the backlog's age. Times RiseFactor, this lets a service write
+    // a minute of its usual lines at once without counting as a storm.
     private const double BurstSeconds = 15;
     private const double InputSeconds = 10;
 
@@ -71,7 +72,7 @@ internal sealed class BacklogGrowth(string service, double beganAt, double? earl
         if (condition == EndpointCondition.Stopped)
         {
             _outageBytes[endpoint] = backlogBytes;
-            _outrun.Remove(endpoint); // an endpoint that hangs seems to work until the first timeout
+            _outrun.Remove(endpoint); // take back the verdict: a hung endpoint seems to work until it times out
         }
 
         _outageBytes.TryAdd(endpoint, isRestored ? backlogBytes : 0);

@@ -11,7 +11,8 @@ internal sealed class ServiceRate(double firstAt)
 {
     public const double MemorySeconds = 3600;
 
-    // The open interval does not count, so the start of a storm hardly raises the rate that it is compared with.
+    // The length of one measuring interval. The current one is left out of the rate, so that the start of a storm
+    // hardly raises the rate that it is compared with.
     private const double IntervalSeconds = 5;
     private const double KnownAfterSeconds = 10;
 
@@ -20,7 +21,7 @@ internal sealed class ServiceRate(double firstAt)
     private long _openBytes;
     private bool _hasOld;
 
-    /// <summary>The start of the open interval.</summary>
+    /// <summary>When the current measuring interval began.</summary>
     public double OpenedAt { get; private set; } = firstAt;
 
     /// <summary>The average rate; null until it has been measured for 10 seconds.</summary>
@@ -34,7 +35,7 @@ internal sealed class ServiceRate(double firstAt)
         var elapsed = input.At - OpenedAt;
         if (elapsed >= IntervalSeconds)
         {
-            // While old lines are read, the new ones wait at the source and cannot be measured.
+            // Skip an interval with old lines: the new ones then wait at the source, so their rate cannot be measured.
             if (!_hasOld)
             {
                 var weight = Math.Exp(-elapsed / MemorySeconds);

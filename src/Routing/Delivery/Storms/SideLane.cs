@@ -13,8 +13,8 @@ internal sealed class SideLane(int number, BacklogGrowth growth)
 
     public string Service => Streams[0].Service;
 
-    /// <summary>For a side lane that takes many streams of a service, when a stream last joined it. Null for other side
-    /// lanes.</summary>
+    /// <summary>When a stream last joined this side lane, if it is meant for many streams of one service; null
+    /// otherwise.</summary>
     public long? GrownAt { get; set; }
 
     /// <summary>Bytes of all lines that were sent to this side lane.</summary>

@@ -14,24 +14,24 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
 {
     public const long ThresholdMin = 64 * 1024;
 
-    // 4 MiB, which is one second of a tenant's default rate limit in Loki.
+    // The default backlog from which heavy streams move to side lanes: one second of Loki's default rate limit.
     private const long ThresholdDefault = 4L << 20;
 
-    // The threshold is at most a sixteenth of the spool or backlog limit, because the start of a storm stays in the
-    // shared lane and must not fill it.
+    // The backlog threshold for side lanes is at most the spool's or backlog's limit divided by this number, because
+    // the start of a storm stays in the shared lane and must not fill it.
     private const int LimitPart = 16;
 
-    // Bytes per minute. A side lane with more input stays open, because its streams would soon be moved again.
+    // A side lane that gets more bytes per minute stays open, because its streams would soon be moved again.
     private const long CalmBytesMax = 16L << 20;
 
-    // Only backlogs of at least a quarter of the largest are named.
+    // A service is reported as a storm only if its backlog is at least a quarter of the largest.
     private const int NamedPart = 4;
     private const int NamedMax = 3;
 
     private const double OldAfterSeconds = 60;
 
-    // No time is estimated if the input exceeds this share of the delivery rate, because their difference is then
-    // mostly noise.
+    // The time to catch up is not estimated if the input exceeds this share of the delivery rate, because their
+    // difference is then mostly noise.
     private const double InputShareMax = 0.9;
 
     private static readonly TimeSpan NamedAfter = TimeSpan.FromSeconds(5);
@@ -54,7 +54,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
     /// <summary>Whether no sealed fragment is waiting for a commit.</summary>
     public bool IsAllStored => committer.PendingBytes == 0;
 
-    /// <summary>The upper bound of the threshold. Simulations lower it, so that a few lines make a storm.</summary>
+    /// <summary>The upper bound of <see cref="GetThreshold"/>. Simulations lower it, so that a few lines make a
+    /// storm.</summary>
     public long ThresholdMax { get; set; } = ThresholdDefault;
 
     /// <summary>The backlog of a shared lane, in bytes of lines, from which its heavy streams are moved to side
@@ -189,12 +190,13 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
             while (FindAge() is not null) await Task.Delay(ClosingPoll, time, either.Token);
             streams.EndClosing(isEmpty: true);
 
-            // The first step may run in a commit that has already begun. Unlike a flush, steps need no free space.
+            // Wait until the side lane's records are deleted from the spool. That takes two steps between commits, as
+            // the first may precede the deletion. Unlike a flush, steps need no free space.
             for (var step = 0; step < 2; step++) await committer.RunBetweenCommitsAsync(() => default, cancel);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            // The streams keep their side lane for another minute.
+            // The side lane did not empty in time, so its streams keep it for another minute.
         }
         finally
         {

@@ -59,7 +59,8 @@ internal static class StormSelector
         var first = values[0];
         if (values.Length == 1) return $"{name}={Quote(first)}";
 
-        // Only ASCII is factored out, so that no character is split.
+        // Find the common prefix and suffix of the values. They may contain only ASCII, so that no surrogate pair is
+        // split.
         var shortest = values.Min(value => value.Length);
         var start = 0;
         var end = 0;

@@ -95,7 +95,7 @@ internal sealed class StreamDiscarder(
 
     private void Count(LaneKey key, Fragment fragment)
     {
-        if (!PushBody.IsWhole(fragment)) return; // its lane makes it a dead letter
+        if (!PushBody.IsWhole(fragment)) return; // skip a damaged fragment; its lane makes it a dead letter
         if (PushEntries.Read(FragmentKind.LokiPush, [fragment], context.Encoders) is not { } entries) return;
 
         var earlier = lanes.Discards.List(key, fragment.Id);

@@ -21,7 +21,7 @@ internal sealed class StreamMeter
 {
     private const int StreamsMax = 4096;
 
-    // A stream is heavy with a quarter of the input, and a service with a thirty-second.
+    // A single stream is heavy if it has 1/4 of the recent input, and a service's streams together if they have 1/32.
     private const int StreamShare = 4;
     private const int ServiceShare = 32;
 

@@ -16,16 +16,17 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     private const int QuietStreamsMax = 256;
     private const int ServicesMax = 1024;
 
-    // Divisors of the threshold: for the input between two reviews, and for the minimum backlog of a heavy stream.
+    // Fractions of the backlog threshold for side lanes: the backlog is measured after each 1/16 of it in input, and a
+    // heavy stream must have at least 1/4 of it.
     private const int ReviewPart = 16;
     private const int HeavyPart = 4;
     private const int MeteredThresholds = 16;
 
-    // A container has two streams. A service with more heavy streams gets one lane for the rest.
+    // The most side lanes for single streams of one service, enough for stdout and stderr. Further streams share one.
     private const int SingleLanesMax = 2;
 
-    // While a storm spreads over a service, a stream that brings this much in one batch joins it at once. Otherwise
-    // 200 files would each put a full batch into the shared lane.
+    // If a service's streams have just been joining a side lane, a stream with this many bytes in one batch joins it at
+    // once. Otherwise 200 files would each put a full batch into the shared lane.
     private const int BurstBytes = 48 * 1024;
     private static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(10);
 
@@ -41,7 +42,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     private long _waitingBytes; // the shared lane's backlog at the last review
     private long _newBytes; // input since the last review
     private long _unstoredBytes; // bytes for the shared lane that are not committed yet
-    private bool _isForgetting; // a record that is written now could be deleted by the next commit
+    private bool _isForgetting; // true while the stored records of a closed side lane are being deleted
     private bool _wasUsed = true;
     private volatile bool _isRetired;
 
@@ -256,7 +257,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
 
     private void Review(ByteGate intake)
     {
-        // Lines that were dropped or abandoned on their way are never stored.
+        // With nothing in flight, cap the uncommitted bytes: they may include dropped lines that are never stored.
         if (intake.Bytes == 0 && node.IsAllStored) _unstoredBytes = Math.Min(_unstoredBytes, _threshold / HeavyPart);
         _threshold = node.GetThreshold(destination);
         _waitingBytes = node.Lanes.MeasureShared(destination, tenant) + _unstoredBytes + _newBytes;
@@ -265,7 +266,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
         _meter.Decay(MeteredThresholds * _threshold);
         while (_waitingBytes >= _threshold && MayAssign)
         {
-            // Without a free side lane, a stream has to wait behind another storm, so it takes more to be moved.
+            // Require four times as many bytes if no side lane is free, because the stream must then share one.
             var heavy = _meter.FindHeavy(_sides.Count < PartitionNumber.SidesMax ? _threshold / HeavyPart : _threshold);
             if (heavy.Count == 0) return;
             var side = ChooseSide(heavy);
@@ -306,7 +307,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
         _quiet.Remove(stream.Labels);
         if (side.GrownAt is not null) side.GrownAt = node.Time.GetTimestamp();
 
-        // The committer stores the record no later than the stream's first fragment in the side lane.
+        // Store the assignment as a position. It is committed no later than the stream's first fragment in the side
+        // lane.
         node.Positions.Begin(CreatePosition(stream, side)).Release();
     }
 

@@ -20,7 +20,7 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     // The most streams whose selector result is cached, and the most sources that are tracked.
     private const int KnownMax = 10_000;
 
-    /// <summary>A source without lines is forgotten after 30 s.</summary>
+    /// <summary>The number of send intervals, 30 s in total, after which a source without lines is forgotten.</summary>
     private const int IdleSendingsMax = 150;
 
     private readonly Lock _gate = new();
@@ -62,7 +62,7 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     {
         var stream = Describe(run[0].Labels);
         var key = (destination, tenant, Source: stream.Key + EntrySource.GetKey(batch.Metadata(run[0])));
-        // A stream that the filter does not select may continue an entry of another level's stream.
+        // Read an unselected stream only if its source is already followed: it may continue a selected entry.
         if (!_sources.TryGetValue(key, out var source))
         {
             if (!stream.IsSelected) return;
