@@ -26,13 +26,12 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     /// arrive in this time share the fragment and its commit.</summary>
     public static readonly TimeSpan GatherWait = TimeSpan.FromMilliseconds(20);
 
-    // The uncompressed size from which a fragment is sealed sooner. Per byte, a push of this size costs little more
-    // than a push of a full fragment.
+    // Uncompressed. Per byte, a push of this size costs little more than a push of a full fragment.
     private const int LargeBytes = 256 * 1024;
     private const double LargeWaitPart = 0.1;
     private const double AfterLargeWaitPart = 0.4;
 
-    // Only waits of at least this many read ticks are aligned with a tick, which shortens them by a quarter at most.
+    // Alignment with the tick shortens a wait of this many ticks by a quarter at most.
     private const int AlignedTicksMin = 4;
 
     private readonly FragmentKey _key;

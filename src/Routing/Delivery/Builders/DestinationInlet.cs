@@ -175,7 +175,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     private void AssignTargets(int entries)
     {
         foreach (var stream in _streams) stream.Target = TargetOf(stream.Builder!);
-        if (_streams.Count == 1) return; // Nothing to translate: the only stream has index 0, and so has its builder.
+        if (_streams.Count == 1) return; // the stream's index and its target are both 0
         foreach (ref var target in _targetOf.AsSpan(0, entries))
             if (target >= 0) target = _streams[target].Target;
     }

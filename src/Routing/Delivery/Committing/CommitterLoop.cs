@@ -38,7 +38,7 @@ internal sealed class CommitterLoop(
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan FullRetryInterval = TimeSpan.FromSeconds(1);
 
-    // The most failed commits before shutdown gives up on the disk. Uncommitted data is read or sent again later.
+    // Shutdown does not wait for a broken disk. Uncommitted data is read or sent again after the next start.
     private const int StopAttemptsMax = 5;
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(30));
 
@@ -47,7 +47,7 @@ internal sealed class CommitterLoop(
 
     // Scratch collections, which are empty between two commits.
     private readonly Dictionary<SourceKey, SourcePosition> _positions = [];
-    // Adds up the ledger notes of a commit. There is one per batch and tenant, which could otherwise be megabytes.
+    // Sums the notes: with one per batch and tenant, a commit would otherwise have megabytes of them.
     private readonly LedgerNotes _sums = new();
 
     // Taken from the inbox, and kept until a commit succeeds.
@@ -65,7 +65,7 @@ internal sealed class CommitterLoop(
     private int _failures;
     private SpoolLimit? _full;
     private bool _isStopping;
-    private bool _hasSealedAll; // all builders were sealed for this commit, as flushes require
+    private bool _hasSealedAll; // all builders were sealed in this round, as flushes require
 
     /// <summary>Called for each fragment before it is stored. It may change the fragment's endpoints.</summary>
     public Action<Fragment>? Storing { get; init; }
@@ -74,7 +74,7 @@ internal sealed class CommitterLoop(
     /// fragment.</summary>
     public Action<Fragment>? Stored { get; set; }
 
-    /// <summary>Called after each commit or attempt to commit, because backlogs may have grown or shrunk.</summary>
+    /// <summary>Called after each round, in which backlogs may have grown or shrunk.</summary>
     public Action? Turned { get; init; }
 
     /// <summary>Runs until it is stopped or cancelled. A run after a fault resumes the pending work.</summary>
@@ -126,8 +126,7 @@ internal sealed class CommitterLoop(
     }
 
     /// <summary>Waits until a commit is due. Meanwhile it commits acknowledgements.</summary>
-    /// <remarks>Acknowledgements are not delayed: they need no disk sync, and a kill before their commit causes a
-    /// resend.</remarks>
+    /// <remarks>Acknowledgements need no disk sync, and a kill before their commit causes a resend.</remarks>
     private async ValueTask WaitForGroupAsync(CancellationToken cancel)
     {
         while (UntilDue() is var left && left > TimeSpan.Zero)
@@ -240,7 +239,7 @@ internal sealed class CommitterLoop(
                 inbox.TakeSubmitted(_waiting);
                 _cut.Split(_waiting, _round);
                 if (_waiting.Count == 0) return;
-                await Task.Delay(CutPause, time, cancel); // let a batch reach the rest of its builders
+                await Task.Delay(CutPause, time, cancel); // a batch was on its way to several builders
             }
         }
         finally
@@ -331,7 +330,7 @@ internal sealed class CommitterLoop(
             }
             catch (SpoolFullException) when (_isStopping && count > 0)
             {
-                // Commit without fragments: loss counts and records of unread input need no spool space.
+                // Losses, and records of unread input, need no spool space and must survive the shutdown.
                 await CommitFirstAsync(0, cancel);
                 throw;
             }

@@ -30,12 +30,11 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     /// second.</summary>
     private const int LargeReadFragmentsMax = 1000;
 
-    /// <summary>A fragment with old timestamps and this many bytes of lines looks like the first read of old
-    /// files.</summary>
+    /// <summary>Bytes of lines from which a late fragment looks like the first read of old files.</summary>
     private const int BulkLineBytes = 64 * 1024;
 
-    /// <summary>How long the lane waits at a first read of old files for the other files, so that the lines of a stream
-    /// can be sorted together.</summary>
+    /// <summary>Lets the other files of a first read arrive, so that the lines of a stream are sorted together.
+    /// </summary>
     private static readonly TimeSpan GatherTime = TimeSpan.FromSeconds(1.5);
 
     private static readonly TimeSpan GatherAgainAfter = TimeSpan.FromSeconds(30);
@@ -55,7 +54,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _addedBytes;
     private long _lineBytes; // too low after a restart, because the spool lists only compressed sizes
     private long _settledTo;
-    private long? _lateAt; // when the runner last took fragments with old timestamps
+    private long? _lateAt; // when the runner last took late fragments
     private volatile bool _isAtBarrier;
     private bool _hasLargeRead; // holds a large-read permit, until the read's last fragment is released
     private long _usedAt = time.GetTimestamp();
@@ -261,7 +260,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             bool isInDoubt;
             lock (_gate)
             {
-                // Check the other lanes again if the fragment arrived after the last check.
+                // the fragment arrived after the barrier was checked
                 if (_ready.TryPeek(out var first) && first.Id > barrier) continue;
                 isInDoubt = Take(taken, limit, barrier);
                 (after, until) = (_cursors.LoadedTo, _cursors.LastId);
@@ -326,7 +325,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
                 Release(fragment);
             }
 
-            // Reset the counts once the last fragment is acknowledged: they may include some that the disk has lost.
+            // Fragments that the disk has lost are never acknowledged.
             if (_ready.Count == 0 && _cursors.AcknowledgedTo >= _cursors.LastId) _fragments = _bytes = 0;
             if (_fragments == 0) _empty.Raise();
         }
@@ -402,8 +401,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <summary>Waits until the lanes that this one follows have delivered everything older than its next
-    /// fragment.</summary>
+    /// <summary>Waits while the first fragment in memory is behind the barrier of the group.</summary>
     /// <returns>The highest id that the runner may take.</returns>
     private async ValueTask<long> PassBarrierAsync(CancellationToken cancel)
     {
@@ -446,14 +444,13 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <returns>The next fragment in memory if it has old timestamps, by <see cref="TakeLimit.LateAfter"/>; otherwise
-    /// null.</returns>
+    /// <returns>The next fragment in memory, if it is late.</returns>
     private Fragment? FindLate(TakeLimit limit)
     {
         lock (_gate) return _ready.TryPeek(out var next) && limit.IsLate(next, time.GetUtcNow()) ? next : null;
     }
 
-    /// <summary>Loads more fragments with old timestamps into memory, so that one push can take many of them.</summary>
+    /// <summary>Brings the fragments of a catch-up into memory.</summary>
     private async ValueTask GatherAsync(FragmentFacts first, TakeLimit limit, CancellationToken cancel)
     {
         var spansTime = first.TimestampMax - (double)first.TimestampMin > 60.0 * UnixNanoseconds.PerSecond;
@@ -466,7 +463,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             var loaded = _ready.Sum(fragment => (long)fragment.Facts.UncompressedLength);
             if (!_cursors.IsSpilled || loaded >= limit.CatchUpBytes) return;
-            // Release the fragments in memory and read all from the spool, because the two kinds cannot be mixed.
+            // Fragments from the spool cannot follow those in the window, so all of them are read.
             Release();
             after = _cursors.LoadedTo;
             until = _cursors.LastId;

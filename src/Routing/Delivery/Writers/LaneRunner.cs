@@ -94,7 +94,7 @@ internal abstract class LaneRunner(
     {
         if (delay < ReleaseAfter)
         {
-            await Task.Delay(delay, context.Time, cancel); // too short to free memory for it
+            await Task.Delay(delay, context.Time, cancel); // too short to be worth releasing the lane's memory
             return;
         }
 

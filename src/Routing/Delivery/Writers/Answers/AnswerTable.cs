@@ -57,7 +57,7 @@ internal static class AnswerTable
     public static Decision? DecideCommon(in PushAnswer answer)
     {
         if (answer.Outcome != PushOutcome.Answered) return new Decision(Verdict.Failed);
-        // Whatever the status suggests, a retry of the same request would never succeed.
+        // Split the request if the text names a size limit. Whatever the status, a plain retry would never succeed.
         if (answer.Status is 400 or >= 500 && AnswerText.IsTooLarge(answer.Detail))
             return new Decision(Verdict.TooLarge, DropReason.IngesterError);
         if (IsMissingTenantError(answer)) return new Decision(Verdict.Misconfigured);
@@ -75,7 +75,8 @@ internal static class AnswerTable
     public static bool IsDown(in PushAnswer answer) =>
         answer.Status is 0 or 502 or 503 or 504 && !IsMissingTenantError(answer);
 
-    /// <summary>Tempo asks for a tenant with a 503, or a gRPC error, where Loki and Mimir send a 401.</summary>
+    /// <summary>Whether a 5xx means that the tenant header is missing. Tempo reports that with a 503 or a gRPC error,
+    /// where Loki and Mimir send a 401.</summary>
     public static bool IsMissingTenantError(in PushAnswer answer) =>
         answer.Status >= 500 && AnswerText.IsMissingTenant(answer.Detail);
 

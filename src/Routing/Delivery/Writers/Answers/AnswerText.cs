@@ -10,26 +10,26 @@ internal static class AnswerText
     /// <summary>The label that Loki's distributor adds to the shards of a stream.</summary>
     public const string StreamShardLabel = "__stream_shard__";
 
-    // Only Loki, Prometheus and related servers use these phrases, and only about entries that they have decoded.
+    // Phrases that show that an error is about the data. Loki, Prometheus and related servers use them only for entries
+    // that they have decoded.
     private static readonly string[] DataWords =
     [
         "for stream", "stream '{", "error parsing labels", "out of order", "out of bounds", "too old sample",
         "duplicate sample", "err-mimir-",
     ];
 
-    // Size limits of gRPC between the components of Loki or Mimir, of Loki's max_decompressed_size, and of Mimir
-    // itself.
+    // Phrases of size limit errors: from gRPC inside Loki or Mimir, Loki's max_decompressed_size, and Mimir itself.
     private static readonly string[] SizeWords =
         ["larger than max", "too large than max", "larger than the allowed limit"];
 
-    // Loki rejects the whole push at the first metadata name that it cannot convert to a label name.
+    // Phrases with which Loki rejects a whole push, at the first metadata name that it cannot make a label name.
     private static readonly string[] NameWords = ["normalization for label name", "label name is empty"];
 
-    // The hash ring of Loki, Mimir and Tempo fails only the streams whose ingesters are down.
+    // Phrases with which Loki, Mimir and Tempo report that ingesters are down. Only their streams then fail.
     private static readonly string[] OutageWords =
         ["live replicas required", "healthy replica required", "unhealthy instances", "empty ring"];
 
-    // VictoriaMetrics, VictoriaLogs and their proxy vmauth answer 400 where other servers answer 404.
+    // Phrases for a wrong URL path. VictoriaMetrics, VictoriaLogs and vmauth send them with a 400 instead of a 404.
     private static readonly string[] PathWords = ["unsupported path requested", "missing route for"];
 
     private static readonly string[] TenantWords =

@@ -6,7 +6,7 @@ namespace Weir.Routing.Delivery.Writers.Bodies;
 /// <summary>A request without entries that fills several packets, also after compression.</summary>
 internal static class PaddedPush
 {
-    /// <summary>More than a jumbo frame of 9,000 bytes.</summary>
+    /// <summary>The size of the padding, which exceeds a jumbo frame of 9,000 bytes.</summary>
     private const int PaddingBytes = 12 * 1024;
 
     /// <summary>A field number that no supported protocol uses, so all servers skip it.</summary>

@@ -28,7 +28,7 @@ internal sealed record Conclusion
         var rejected = new List<RejectedEntries>();
         foreach (var fragment in request.Fragments)
         {
-            // A composed fragment can have entries of several accounts.
+            // Decode a composed fragment, because its entries can belong to several ledger accounts.
             var entries = fragment is ComposedFragment ? decode([fragment]) : null;
             entries?.Refuse(entries.All, settled);
             rejected.AddRange(entries?.ListRefused() ?? [new RejectedEntries(fragment, settled.ToRejection())]);

@@ -23,7 +23,8 @@ internal sealed partial class GatewayCheck
         if (!blamesData || decision == TenantIds.Invalid) return false;
         if (answer.Status != 400) return answer.Status >= 500 && decision.Verdict == Verdict.Refused;
 
-        // Without a text, a server that also rejects empty pushes could not be told from a gateway.
+        // Skip the check if the text is about the data, or is empty: a server that rejects empty pushes would then look
+        // like a gateway.
         if (string.IsNullOrWhiteSpace(answer.Detail) || AnswerText.IsAboutData(answer.Detail)) return false;
         return RemoveIds(answer.Detail) != _aboutData || now - _checkedAt >= TrustedFor;
     }
@@ -45,7 +46,7 @@ internal sealed partial class GatewayCheck
     private static string RemoveIds(string text) =>
         Word().Replace(text, word => IsId(word.ValueSpan) ? "" : word.Value);
 
-    /// <summary>Request ids and timestamps have digits, or are longer than words.</summary>
+    /// <summary>Whether a word looks like a request id or a timestamp, because it has digits or is very long.</summary>
     private static bool IsId(ReadOnlySpan<char> word) => word.Length >= 16 || word.ContainsAnyInRange('0', '9');
 
     [GeneratedRegex("[A-Za-z0-9_+/=-]+")]

@@ -32,7 +32,8 @@ internal sealed class PushContext
     /// <inheritdoc cref="ReceiverCheck.Review"/>
     public PushAnswer Review(in PushAnswer answer, TimeSpan now, bool isParallel = false)
     {
-        // Mimir alternates between this answer and its usual one, and no other site gives it.
+        // Do not compare Mimir's 202 for samples of the other HA replica with the usual success response. Mimir
+        // alternates between the two, and no other site sends this text.
         var isDeduplicated = answer.Status == 202 && AnswerText.IsOtherReplica(answer.Detail);
         var isCompared = !isDeduplicated && Backend.Decide(answer).Verdict == Verdict.Accepted;
         return Receiver.Review(isCompared ? answer : answer with { Shape = null }, now, isParallel);
@@ -42,7 +43,7 @@ internal sealed class PushContext
     {
         if (answer.IsUnusual || answer.IsUntested) return new Decision(Verdict.Misconfigured);
         var decision = Backend.Decide(answer);
-        // The endpoint's own tenant_id can be corrected, unlike a tenant that is stored with the data.
+        // If the endpoint's own tenant_id is invalid, keep the data: unlike a stored tenant, it can be corrected.
         return decision == TenantIds.Invalid && Lane.Tenant.Length == 0 ? new(Verdict.Misconfigured) : decision;
     }
 }

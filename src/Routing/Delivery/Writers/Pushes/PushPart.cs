@@ -55,8 +55,8 @@ internal class PushRequest(List<Fragment> fragments)
     /// saves its progress.</summary>
     public virtual bool IsRepeatHarmful => false;
 
-    /// <summary>Whether doubt about this request is costly, so that an endpoint that may be down is first tested with
-    /// an empty request.</summary>
+    /// <summary>Whether an unknown outcome of this request would be costly, so that an endpoint that may be down is
+    /// first tested with an empty request.</summary>
     public bool AvoidsDoubt { get; set; }
 }
 

@@ -7,8 +7,8 @@ namespace Weir.Routing.Delivery.Writers.Pushes;
 /// with the same stream. No I/O.</summary>
 internal sealed class PushPlan(PushContext context, PushResult result)
 {
-    /// <summary>Parts among which a parallel group is chosen. It bounds the cost when few streams have many parts.
-    /// </summary>
+    /// <summary>The most parts that are searched for requests to send in parallel. It bounds the cost when few streams
+    /// have many parts.</summary>
     private const int LookAheadMax = 256;
 
     private readonly List<PushPart> _parts = [];

@@ -27,7 +27,7 @@ internal static class PushProgress
         {
             foreach (var origin in ComposedFragment.ListOrigins(fragment))
             {
-                // A fragment that was never decoded can have more entries than it declares.
+                // Cover all entries of an undecoded fragment, which can have more than it declares.
                 var count = fragment is ComposedFragment ? origin.Entries : int.MaxValue;
                 ranges[origin.Fragment].Add(new EntryRange(origin.First, count, state, why));
             }

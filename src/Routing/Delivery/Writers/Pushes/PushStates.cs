@@ -23,7 +23,8 @@ internal enum LookupMode : byte
     Together,
 }
 
-/// <summary>The test of an endpoint that may be down, before a request about which doubt is costly.</summary>
+/// <summary>Whether an endpoint that may be down has been tested with an empty request, before a request whose unknown
+/// outcome would be costly.</summary>
 internal enum EndpointTestState : byte
 {
     Due,

@@ -36,8 +36,8 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
 
     private static readonly TimeSpan PassedFor = TimeSpan.FromMinutes(1);
 
-    private int _rejections; // consecutive rejected tests
-    private SuccessShape? _ofOtherSite; // the last success response that a test got
+    private int _rejections; // consecutive invalid test requests that were rejected
+    private SuccessShape? _ofOtherSite; // the last success response to an invalid test request
     private PassedTests? _passed;
     private SuccessKind _untested; // the kind of the last success that needed a test
     private bool _wasAnswered;
@@ -64,7 +64,8 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
         _wasAnswered |= answer.Status is (>= 200 and < 300) or 400;
         var passed = _passed;
         _rejections = 0;
-        // Prometheus rejects the resent push as out of order. Its success comes during the search that follows.
+        // Keep the passed tests after a 400 or 409: Prometheus rejects the resent push as out of order, and the success
+        // that they vouch for comes during the search that follows.
         if (answer.Status is not (400 or 409)) _passed = null;
         var kind = url.History.Note(url, lane, answer.Shape);
         if (kind == SuccessKind.Trusted) return answer;

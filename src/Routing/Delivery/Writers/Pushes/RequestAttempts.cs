@@ -10,7 +10,7 @@ namespace Weir.Routing.Delivery.Writers.Pushes;
 /// <remarks>Its state is the <see cref="Step"/> that it waits for. Times are readings of a monotonic clock.</remarks>
 internal sealed class RequestAttempts
 {
-    // 429 answers in a row after which a push is halved: its size may exceed a burst that the answer does not state.
+    // Consecutive 429s after which a push is halved, because it may exceed a burst limit that the response omits.
     private const int ThrottlesBeforeSplit = 8;
 
     // A misconfiguration needs an operator, so the first backoff is ten times as long.
@@ -42,7 +42,7 @@ internal sealed class RequestAttempts
     private Decision _decision = new(Verdict.Failed);
     private Lookup _lookup;
     private bool _wasInDoubt;
-    private bool _hasTestedReceiver; // since the last wait
+    private bool _hasTestedReceiver; // an invalid test request was sent since the last wait
     private TestPurpose _test;
     private int _sent;
     private int _failures;
@@ -87,7 +87,7 @@ internal sealed class RequestAttempts
         /// <summary>Has the success come from a receiver?</summary>
         Receiver,
 
-        /// <summary>Does a held URL still accept anything?</summary>
+        /// <summary>Does a URL that has accepted invalid requests still do so?</summary>
         Hold,
     }
 
@@ -156,7 +156,7 @@ internal sealed class RequestAttempts
     private void ReceiveGatewayTest(PushAnswer empty, TimeSpan now)
     {
         var decision = _context.Gateway.Review(_decision, _answer, empty, now);
-        // The check has failed, and the rejection may be from a server that stores the valid entries.
+        // If the empty test push failed too, the entries are in doubt: the server may have stored the valid ones.
         if (decision.Verdict == Verdict.Failed) NoteDoubt();
         Apply(decision, now);
     }
@@ -179,7 +179,7 @@ internal sealed class RequestAttempts
         _answer = answer;
         if (answer.IsUntested)
         {
-            // The entries count as answered meanwhile, so a stop puts them in doubt.
+            // Test the URL with an invalid request. The entries count as answered, so a stop puts them in doubt.
             _decision = _context.Backend.Decide(answer);
             SendTest(TestPurpose.Receiver);
             return;
@@ -222,7 +222,7 @@ internal sealed class RequestAttempts
                 SendTest(TestPurpose.Receiver);
                 break;
             case ReceiverTest.Passed:
-                // The route may have returned just before the tests, so the first answer still proves nothing.
+                // Send the entries again: another site may have answered them, just before the receiver returned.
                 Send();
                 break;
             case ReceiverTest.Failed when _answer.IsUntested:
@@ -320,7 +320,7 @@ internal sealed class RequestAttempts
 
     private void Wait(LaneState state, TimeSpan delay)
     {
-        // Before that time, a query may not show yet what the endpoint has stored.
+        // If a lookup follows, wait at least until a query can show what the endpoint has stored.
         var least = NeedsLookup ? _context.Backend.Lookup!.SettleTime : TimeSpan.Zero;
         var duration = TimeSpan.FromTicks(Math.Clamp(delay.Ticks, least.Ticks, RetryAfterMax.Ticks));
         _steps.Enqueue(new PushStep.Wait(duration, _answer, state)

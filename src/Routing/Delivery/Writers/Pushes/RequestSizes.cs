@@ -6,8 +6,8 @@ namespace Weir.Routing.Delivery.Writers.Pushes;
 /// <summary>Keeps joined fragments within the limits of one request.</summary>
 internal static class RequestSizes
 {
-    // A lane counts only the bytes of lines, but an endpoint also counts labels and metadata. Servers commonly accept 4
-    // MiB, and add their own overhead to each entry.
+    // The default limit on a request's uncompressed size, with labels and metadata. Servers commonly accept 4 MiB, but
+    // add their own overhead to each entry.
     private const int BytesMax = 2 * 1024 * 1024;
 
     /// <summary>The maximum uncompressed size of a request.</summary>

@@ -36,7 +36,7 @@ internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory me
                 await SendAsync(Halve(part), settled.IsInDoubt, cancel);
                 return;
             case Verdict.TooLarge when settled.Status is 0 or AnswerTable.TooManyRequests:
-                await SendAsync([part], settled.IsInDoubt, cancel); // one metric with many points cannot be cut
+                await SendAsync([part], settled.IsInDoubt, cancel); // retry it whole: one entry cannot be split
                 return;
             case Verdict.TooLarge or Verdict.Refused:
                 entries.Refuse(part, settled);

@@ -13,8 +13,8 @@ namespace Weir.Routing.Delivery.Writers.Sending;
 /// <seealso href="docs/reference/answers.md"/>
 internal sealed class FailingStreamSearch(BackendContext context, IBackend backend, IPushPort port, IPushGate gate)
 {
-    /// <summary>Streams of the push that are tried as witnesses in one search. This bounds its cost in an outage.
-    /// </summary>
+    /// <summary>The most streams of a push that one search sends as tests of whether the endpoint accepts anything.
+    /// This bounds its cost in an outage.</summary>
     private const int OwnWitnessesMax = 3;
 
     /// <summary>The wait between two searches. A push counts as stuck after a minute, so a stream that two searches
@@ -27,13 +27,14 @@ internal sealed class FailingStreamSearch(BackendContext context, IBackend backe
 
     private readonly ILaneQueue _queue = context.Queue;
     private (long Since, TimeSpan For) _pause = (context.Time.GetTimestamp(), TimeSpan.Zero);
-    private PushBody? _witness; // a witness that was accepted during the current search
+    private PushBody? _witness; // a test entry that the endpoint accepted during this search
     private Fragment? _answered;
     private int _turn;
 
     private bool IsDue => _queue.SetAsideRoom > 0 && context.Time.GetElapsedTime(_pause.Since) >= _pause.For;
 
-    /// <summary>Keeps the end of an answered request of a split push, whose last entry can be a witness.</summary>
+    /// <summary>Keeps the last fragment of an answered request. Its last entry can be resent to test whether the
+    /// endpoint accepts other streams.</summary>
     /// <param name="fragment">The request's last fragment; null when the push has ended.</param>
     public void KeepAnswered(Fragment? fragment)
     {
@@ -118,7 +119,7 @@ internal sealed class FailingStreamSearch(BackendContext context, IBackend backe
 
     private async ValueTask<bool> TestWitnessAsync(PushBody witness, CancellationToken cancel)
     {
-        // "Out of order" means that a failed attempt has stored this series.
+        // "Out of order" counts as accepted too, because it means that a failed attempt has stored this series.
         var answer = await port.SettleAsync(witness, RetryPolicy.Probe, cancel);
         var isAccepted = answer.Verdict == Verdict.Accepted || backend.IsOvertaken(answer);
         _witness = isAccepted ? witness : null;

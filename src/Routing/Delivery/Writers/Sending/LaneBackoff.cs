@@ -50,7 +50,8 @@ internal sealed class LaneBackoff(BackendContext lane, WriterControls writer)
         }
     }
 
-    /// <summary>Some gateways answer 404, or serve another site, while they have no backend.</summary>
+    /// <summary>Whether a response indicates an outage. That includes a 404 or an unusual success, which some gateways
+    /// return while they have no backend.</summary>
     private static bool IsOutage(in PushAnswer answer) => answer.IsUnusual
         || (answer.Status is 0 or 404 or 408 or >= 500 && answer.Failure != EndpointFaults.NoCredentials);
 

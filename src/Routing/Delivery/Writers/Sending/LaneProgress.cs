@@ -12,7 +12,7 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RateWindow = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long past trouble explains the lag of a lane.</summary>
+    /// <summary>For this long after a failure or throttling, it counts as the cause of a lane's lag.</summary>
     private static readonly TimeSpan TroubleExplainsFor = TimeSpan.FromMinutes(1);
 
     /// <summary>A first failure becomes a problem if its retry has not succeeded within this time.</summary>
@@ -94,7 +94,8 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
             if (_troubledAt is { } since) trouble = time.GetElapsedTime(since);
             if (_fault is not null && _state is LaneState.Throttled or LaneState.Retrying or LaneState.Misconfigured)
             {
-                // A retry that has stored nothing has not repaired the failure.
+                // If the retry stored nothing, it has not repaired the failure, so stop treating that as a harmless
+                // first one.
                 var fault = bytes > 0 ? _fault : RemoveFirstFailure(_fault);
                 _past = new PastTrouble(_state, fault, time.GetTimestamp(), IsPushOpen: true);
             }

@@ -8,8 +8,8 @@ internal sealed class PathRecord(TimeProvider time)
 {
     private static readonly TimeSpan WakeWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a size test stays valid. It is shorter than the gap between two checks, so only tests of the
-    /// same round share a result.</summary>
+    /// <summary>How long a successful test with a large request stays valid. It is shorter than the gap between two
+    /// checks, so only tests that run together share a result.</summary>
     private static readonly TimeSpan SizeProvenFor = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
@@ -89,7 +89,7 @@ internal sealed class PathRecord(TimeProvider time)
         lock (_gate)
         {
             _sleepers.Add(sleeper);
-            // The attempt was still waiting for its timeout when the outage ended.
+            // Retry at once if the outage has ended while the failed attempt was still waiting for its timeout.
             if (_last is not null && attemptedAt < _last.EndedAt && sleeper.IsWokenBy(_last.Length))
                 sleeper.WakeAfter(TimeSpan.Zero);
         }

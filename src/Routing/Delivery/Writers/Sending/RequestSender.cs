@@ -72,7 +72,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         {
             foreach (var body in bodies)
             {
-                if (exchanges.Count > 0 && _window.Room <= 0) break; // another lane has taken the room meanwhile
+                if (exchanges.Count > 0 && _window.Room <= 0) break; // other lanes have used up the limit
                 await EnterAsync(body.Facts.LineBytes, cancel);
                 onSent(exchanges.Count);
                 exchanges.Add(ExchangeAsync(body, repeats: 0, cancel));

@@ -81,7 +81,7 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
             if (streams.Count + added.Length > SetAsideLimits.StreamsMax) return false;
             foreach (var name in added)
             {
-                // By hash, so that two backlogs that are merged keep their streams in separate lanes.
+                // Number the lane by the stream's hash, so that streams stay in separate lanes when backlogs merge.
                 var number = (int)Fnv1a.Add(Fnv1a.Start, name);
                 while (streams.ContainsKey(origin.GetSetAside(number))) number++;
                 streams[origin.GetSetAside(number)] = new(origin.GetSetAside(number), name, Lane: null);

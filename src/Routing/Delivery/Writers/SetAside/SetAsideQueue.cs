@@ -25,8 +25,8 @@ namespace Weir.Routing.Delivery.Writers.SetAside;
 internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks discards, TimeProvider time)
     : ILaneQueue
 {
-    /// <summary>A set-aside lane with a younger backlog has caught up, and gets this long to finish. Otherwise a busy
-    /// stream would never find it empty.</summary>
+    /// <summary>The lane waits this long for a set-aside lane to empty, if that lane's backlog is younger than this.
+    /// Otherwise a busy stream could never return.</summary>
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(2);
 
     private readonly List<Fragment> _taken = [];
@@ -134,7 +134,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
 
     public async ValueTask<Fragment?> FindWitnessAsync(CancellationToken cancel)
     {
-        // A witness comes from later fragments, and must not overtake its stream's entries in another lane.
+        // Find no test entry while the lane follows another one, which may have older entries of the same stream.
         if (lane.Group.FindBarrier(Key.Partition) < long.MaxValue) return null;
         if (_scan is null && _taken.Count > 0 && aside.Decode(Key, _taken) is { } entries)
         {

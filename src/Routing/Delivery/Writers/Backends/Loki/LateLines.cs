@@ -18,8 +18,8 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
     private readonly HashSet<int> _unverified = [];
     private Doubt _doubt = doubt;
 
-    /// <summary>Whether the request has a single stream element, whose entries cannot push each other out of Loki's
-    /// window.</summary>
+    /// <summary>Whether the request has only one stream, in a single element of the push message. Loki then compares
+    /// all its entries with the same time limit.</summary>
     public bool IsOneElement => request.Own is not null;
 
     public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));

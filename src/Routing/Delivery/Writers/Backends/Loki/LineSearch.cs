@@ -101,7 +101,8 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         var lines = await LookUpAsync(others, cancel);
         late.NoteProven(lines.Present);
         late.NoteUnverified(lines.Unknown);
-        await SendAsync(Entries.ByStream(lines.Absent), isInDoubt: false, cancel); // to learn why they were rejected
+        // resend the missing lines, to learn why they were rejected
+        await SendAsync(Entries.ByStream(lines.Absent), isInDoubt: false, cancel);
     }
 
     private async ValueTask FindInvalidAsync(int[] part, Settlement settled, CancellationToken cancel)
@@ -114,7 +115,7 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         if (named.IsWhole)
         {
             // The text lists all invalid entries, but a stream that it does not name may still be blocked.
-            await SendAsync([lines.Absent], isInDoubt: false, cancel); // to learn why they were rejected
+            await SendAsync([lines.Absent], isInDoubt: false, cancel); // resend them, to learn why they were rejected
             await ProveAsync(lines.Unknown, cancel);
             return;
         }
@@ -157,7 +158,7 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
             _alone++;
             await SendAsync([stream], isInDoubt, cancel);
             NoteActive(stream);
-            // Only a rejected stream uses up a step, because an accepted one needs its own request only once.
+            // Count only a rejected stream against the search's budget: an accepted one is sent alone only once.
             if (Entries.NotRefused(stream).Length == 0) Memory.TryStep();
         }
 

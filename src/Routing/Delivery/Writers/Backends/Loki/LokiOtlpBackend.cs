@@ -31,7 +31,7 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
 
     public Decision Decide(in PushAnswer answer)
     {
-        // Loki stops at an attribute of which it cannot make a label name, before it has stored anything.
+        // This error means an attribute name that Loki cannot convert to a label name. It has then stored nothing.
         var isBadName = answer.Status == 400 && answer.Detail.StartsWith("symbolizer lookup", StringComparison.Ordinal);
         return isBadName ? new Decision(Verdict.Tainted, DropReason.IngesterError) : _otlp.Decide(answer);
     }
@@ -49,7 +49,7 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
         var named = entries is null ? null : FindRejected(request, entries, settled);
         if (entries is null || named is null) return await _otlp.ConcludeAsync(part, settled, cancel);
 
-        // Loki rejects a repeat of a stored record as too far behind, too.
+        // After an earlier attempt, rejected records may be stored: Loki also rejects repeats as too far behind.
         var mayBeRepeat = part.Doubt != Doubt.None && request.Own is not null;
         entries.Refuse(named.Absent, mayBeRepeat ? settled.AsUnconfirmed() : settled);
         entries.Refuse(named.Suspects, settled.Because(DropReason.PartlyStored));
@@ -68,7 +68,7 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
     private RejectedRecords? FindRejected(ComposedRequest request, PushEntries entries, Settlement settled)
     {
         var text = settled.Detail;
-        // Loki names one new stream, and says nothing about the others.
+        // At its stream limit, Loki names only one rejected stream, so the records of all others are suspects.
         if (settled.Status == AnswerTable.TooManyRequests)
             return new RejectedRecords(RefusalText.FindNewStream(text, entries, entries.All), entries.All);
 
@@ -120,7 +120,8 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
 
         void Add(int[] byTime, Fragment piece)
         {
-            // A request keeps the order of its records, so they must not push each other out of Loki's window.
+            // Halve a piece that spans too much time. Records keep their order in a request, so newer ones could push
+            // older ones out of Loki's window.
             var facts = piece.Facts;
             var isTooLong = facts.TimestampMax - facts.TimestampMin > spanMax
                 && (stream.Disorder > spanMax || (facts.TimestampMin < cutoff && facts.TimestampMax >= cutoff));

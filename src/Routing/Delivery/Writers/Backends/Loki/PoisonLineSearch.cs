@@ -12,11 +12,13 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 internal sealed class PoisonLineSearch(
     EntrySearch search, PushEntries entries, IPushPort port, LastAccepted lastAccepted)
 {
-    /// <summary>How often a line must fail right after its neighbour was accepted before it is rejected. With the
-    /// retries of <see cref="RetryPolicy.Usual"/>, it has then failed for at least two minutes.</summary>
+    /// <summary>How often a line must fail, each time right after Loki has accepted another line of its stream, before
+    /// it becomes a dead letter. With the retries of <see cref="RetryPolicy.Usual"/>, it has then failed for at least
+    /// two minutes.</summary>
     private const int Confirmations = 6;
 
-    /// <summary>Nanoseconds by which a test line may overtake its stream. Loki's default window is an hour.</summary>
+    /// <summary>The most nanoseconds by which a line that is sent as a test may be newer than the oldest waiting line
+    /// of its stream. Loki rejects lines that are an hour behind by default.</summary>
     private const long AheadMax = 30 * 60 * 1_000_000_000L;
 
     private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(10);
@@ -24,7 +26,7 @@ internal sealed class PoisonLineSearch(
     // The last accepted line of each stream. Loki accepts that line again without storing it twice.
     private readonly Dictionary<string, (PushEntries Push, int Place)> _neighbours = new(StringComparer.Ordinal);
 
-    // The lines of all parts that got stuck. Those that no longer wait are settled.
+    // The indexes of all lines that were in a request that kept getting a 500. Some may have been settled since.
     private readonly SortedSet<int> _stuck = [];
 
     /// <summary>Records a stuck part as it was first pushed, before lookups removed the lines that Loki has.</summary>
@@ -35,7 +37,7 @@ internal sealed class PoisonLineSearch(
     {
         NoteStuck(part);
 
-        // A lookup or an earlier request may have settled the lines before this part.
+        // Collect accepted lines that can be resent to test a stream: earlier ones of this push, and of recent pushes.
         NoteNeighbours(entries, entries.NotRefused(entries.All[..part[0]]));
         if (lastAccepted.Decode() is { } recent) NoteNeighbours(recent, recent.All);
         for (var round = 0; stuck.Verdict == Verdict.Stuck; round++)
@@ -75,7 +77,7 @@ internal sealed class PoisonLineSearch(
     /// <returns>The lines that still wait.</returns>
     private async ValueTask<int[]> IsolateAsync(int[] part, Settlement stuck, int round, CancellationToken cancel)
     {
-        // One stream is tested in each round, which keeps a total outage cheap.
+        // Test only one stream per call, taking turns, so that a total outage costs few requests.
         var streams = entries.ByStream(part);
         var tested = streams[round % streams.Length];
         if (await TestStreamAsync(tested, cancel) is not { } accepted) return part;

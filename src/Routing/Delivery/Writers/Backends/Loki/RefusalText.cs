@@ -36,7 +36,7 @@ internal static class RefusalText
     private const string TooOld = "timestamp too old";
     private const long Second = 1_000_000_000;
 
-    // A response can arrive truncated at 1,024 characters or more, and then names only some of the rejections.
+    // A longer response may be truncated (at 1,024 characters or more), and then names only some of the rejections.
     private const int UncutLengthMax = 1000;
     private const int CutLength = 1024;
 
@@ -66,21 +66,21 @@ internal static class RefusalText
 
             var (matching, _) = entries.Separate(stream, error.Rejects);
             if (error.IsCertain) certain.UnionWith(matching);
-            examined.UnionWith(stream); // Loki validates the entries of a stream only if the stream is not blocked.
+            examined.UnionWith(stream); // Loki has validated this stream's entries, so the stream is not blocked.
             if (error.Kind == ValidationKind.Labels)
             {
-                // Loki counts this error by stream, so no count of entries can confirm the choice.
+                // Loki counts label errors by stream, so no entry count can confirm which OTLP streams it means.
                 isAmbiguous |= isOtlp && stream.Length != streams.Find(error.Stream).Length;
                 continue;
             }
 
-            // A label can also come from an attribute of a scope or a record, in any stream.
+            // Over OTLP, entries of any stream may be meant: labels can come from scope or record attributes.
             if (isOtlp) overLimit.UnionWith(entries.Separate(part, error.Rejects).Matching);
             stated += errors;
             counted.UnionWith(matching);
             if (error.Kind != ValidationKind.TooOld) continue;
 
-            // The cutoff is rounded down to the second, so the count tells where it is within that second.
+            // Loki's cutoff is rounded down to the second, so use its error count to select the oldest entries.
             var (near, _) = entries.Separate(stream, entry => entry.Timestamp < error.Limit + Second);
             counted.UnionWith(near.OrderBy(place => entries[place].Timestamp).Take((int)errors));
         }
@@ -111,7 +111,7 @@ internal static class RefusalText
         if (answer.Status != 400 || mayBeCut) return answer with { LongDetail = null };
         if (!text.Contains(ManyErrors, StringComparison.Ordinal)) return answer with { LongDetail = text };
 
-        // Of the times that are too new, the earliest is the limit.
+        // Keep the error with the lowest limit of each group: for "too new", the earliest timestamp is the limit.
         var groups =
             from listed in Groups(text)
             let error = ValidationError.Read(listed.Text)
@@ -141,11 +141,11 @@ internal static class RefusalText
         var name = at < 0 ? null : detail[(at + ForStream.Length)..].Trim();
         var stream = isOneElement ? part : new SentStreams(entries, part).Find(name);
         if (stream.Length == 0 || TimeAfter(detail, Oldest) is not { } oldest) return null;
-        // Each shard has its own limit.
+        // If Loki has sharded the stream, the rejected entries are unknown, because each shard has its own limit.
         if (name is null || name.Contains(AnswerText.StreamShardLabel, StringComparison.Ordinal))
             return new BehindEntries(stream, [], IsExact: false, oldest);
 
-        // The limit is cut to the second, so the count tells where it is within that second.
+        // Loki rounds its limit down to the second, so use its count of ignored entries to select the oldest ones.
         var ignored = NumberAfter(detail, "total ignored: ") ?? 0;
         var unseen = stream.Length - (NumberAfter(detail, " out of ") ?? 0);
         var (behind, _) = entries.Separate(stream, entry => entry.Timestamp < oldest);
@@ -156,7 +156,7 @@ internal static class RefusalText
             return new BehindEntries(stream, [.. rejected.Order()], IsExact: true, oldest);
         }
 
-        // The ingester has not seen the entries of other elements, or those that the distributor has refused.
+        // The ingester's total leaves out entries in other stream elements, and those that the distributor rejected.
         var isExact = isOneElement && behind.Length == ignored + unseen;
         return new BehindEntries(stream, isOneElement || behind.Length == ignored ? behind : [], isExact, oldest);
     }

@@ -27,7 +27,8 @@ internal sealed partial record ValidationError(ValidationKind Kind, string Strea
 {
     private static readonly ValidationError Unknown = new(ValidationKind.Unknown, "", 0);
 
-    // From pkg/validation/validate.go. The first row comes first because its text repeats a value with any words.
+    // Loki's error texts, from pkg/validation/validate.go. "label value too long" must be checked first, because it
+    // quotes a value that can contain any words.
     private static readonly Row[] Rows =
     [
         new("label value too long", ValidationKind.Labels),

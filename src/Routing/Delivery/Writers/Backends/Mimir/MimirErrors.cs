@@ -36,8 +36,8 @@ internal enum MimirEffect : byte
 /// <seealso href="docs/grafana-cloud.md"/>
 internal static partial class MimirErrors
 {
-    // Two errors over OTLP have no id. The first follows a successful push of the metrics that could be translated,
-    // and the second takes the place of label-value-too-long.
+    // The texts of two OTLP errors that have no id. With the first, Mimir has stored the metrics that it could
+    // translate. The second takes the place of label-value-too-long.
     private static readonly string[] OtlpWords =
         ["otlp parse error: ", "received a metric whose attribute value length"];
 
@@ -97,7 +97,7 @@ internal static partial class MimirErrors
         if (!id.StartsWith("max-label-names-per-", StringComparison.Ordinal)) return null;
         if (!int.TryParse(AnswerText.Between(text, "limit: ", ")"), out var limit)) return null;
 
-        // Info metrics have a limit of their own. The name counts as a label.
+        // Mimir has a separate label limit for _info metrics. The metric name counts as one label.
         var isInfo = id == "max-label-names-per-info-series";
         return series => Rejections.LabelValue().Count(series) + 1 > limit
             && series.Split('{')[0].EndsWith("_info", StringComparison.Ordinal) == isInfo;

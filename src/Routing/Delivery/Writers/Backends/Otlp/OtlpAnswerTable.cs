@@ -23,7 +23,7 @@ internal static class OtlpAnswerTable
     {
         if (answer.IsWarning)
         {
-            // Some versions of Mimir reject samples in this way, without counting them.
+            // Some versions of Mimir report rejected samples as a warning, without a count of them.
             var isStored = MimirErrors.GetEffect(answer.Detail) is MimirEffect.Unknown or MimirEffect.InvalidMetadata;
             return isStored ? AcceptedWithWarning : new Decision(Verdict.Refused, DropReason.PartlyStored);
         }

@@ -16,8 +16,8 @@ internal sealed class AgeLimitSearch(
 
     private const long InOrderWindowMs = 60 * 60_000;
 
-    /// <summary>The age limit moves with the clock, so each probe must advance by at least this many times a request's
-    /// duration. For that, a probe may skip very dense samples of one series. Otherwise the samples of all series would
+    /// <summary>The endpoint's age limit moves with the clock, so each probe must advance by at least this many times a
+    /// request's duration, even if it skips very dense samples of one series. Otherwise the samples of all series would
     /// expire.</summary>
     private const int SpeedMin = 20;
 
@@ -40,7 +40,8 @@ internal sealed class AgeLimitSearch(
         var stored = new List<int>();
         var tooOldUntil = part.Min(TimeOf);
         var undecidedUntil = long.MaxValue;
-        // A window applies only to samples that are out of order, and the oldest sample need not be one.
+        // Prometheus's out_of_order_time_window applies only to out-of-order samples. The oldest sample need not be
+        // one, so probe it too.
         if (SampleRefusal.IsOutsideWindow(rejection) && !areOvertaken && tooOldUntil > long.MinValue) tooOldUntil--;
         while (ListProbes(series, tooOldUntil, undecidedUntil, areOvertaken) is [_, ..] probes)
         {
@@ -77,7 +78,7 @@ internal sealed class AgeLimitSearch(
         if (open.Length == 0) return [];
         var oldest = open.Min(one => TimeOf(one[0]));
         var strideMs = _probes < ExactProbes ? 0 : (long)(SpeedMin * requests.RequestTime.TotalMilliseconds);
-        // The remembered limit is probed, not trusted: an operator may have widened the window.
+        // Probe the remembered age limit again, because an operator may have widened the endpoint's window.
         var skipUntil = areOvertaken ? long.MaxValue : Math.Max(memory.TooOldUntil, tooOldUntil + strideMs);
         return
         [

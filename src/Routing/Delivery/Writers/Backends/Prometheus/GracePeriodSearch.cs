@@ -11,12 +11,13 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// again.</remarks>
 internal sealed class GracePeriodSearch(PushEntries entries, SampleRequests requests)
 {
-    /// <summary>After this many searches of a push, any sample may be used as a probe. An accepted probe puts the valid
-    /// samples before it out of order, but otherwise a dense series would need one search for each sample.</summary>
+    /// <summary>After this many searches of a push, any sample may be sent as a probe, not only the first of a series.
+    /// An accepted probe puts the valid samples before it out of order, but otherwise a dense series would need one
+    /// search for each sample.</summary>
     private const int SafeSearchesMax = 32;
 
-    /// <summary>In milliseconds. An element that spans less time cannot contain both a sample that an ingester accepts
-    /// and one that is too far in the past.</summary>
+    /// <summary>The shortest grace period that is assumed, in milliseconds. Samples that span less time cannot include
+    /// both one that an ingester accepts and one that is too far in the past.</summary>
     private const long GraceMin = 60_000;
 
     private int _searches;
@@ -28,7 +29,8 @@ internal sealed class GracePeriodSearch(PushEntries entries, SampleRequests requ
         int[][] elements =
             [.. part.GroupBy(place => (entries[place].Fragment, entries[place].Stream), (_, one) => one.ToArray())];
 
-        // An ingester's error hides that of the distributor.
+        // An ingester's "too old" can hide the distributor's error about a grace period. If it may, probe the oldest
+        // sample.
         var mayHide = SampleRefusal.IsTooOld(answer) && !IsInvalidTime(answer)
             && Array.Exists(elements, element => TimeOf(element[^1]) - TimeOf(element[0]) > GraceMin);
         if (mayHide) answer = await requests.SendAsync([part.MinBy(TimeOf)], isInDoubt: false, cancel);

@@ -11,12 +11,12 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// cannot be asked what they have.</summary>
 internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : IBackend
 {
-    // After a kill, later samples at the endpoint are taken as proof that earlier ones were stored. They must therefore
-    // not arrive before a dead letter of the earlier ones is durable, which takes a group commit of 100 ms.
+    // The pause after a push with dead letters, so that they are committed before later samples are sent. After a kill,
+    // later samples at the endpoint count as proof that the earlier ones were stored.
     private static readonly TimeSpan LetterCommitTime = TimeSpan.FromMilliseconds(250);
 
     private readonly SampleMemory _memory = new(lane.Time);
-    private List<Fragment> _fragments = []; // belongs to the current push, like the next field
+    private List<Fragment> _fragments = []; // the fragments of the current push
     private RepeatPremise? _premise;
     private bool _hasLoggedExemplars;
 

@@ -11,12 +11,12 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// <param name="isRetaken">True if an earlier writer may have sent these samples, and later ones too.</param>
 internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, bool isRetaken)
 {
-    /// <summary>The number of series in a spot check. It misses a failure of a tenth of the series once in 850 times,
-    /// and takes 10 s at 150 ms per request.</summary>
+    /// <summary>The number of series in a spot check, which tests whether an earlier attempt was stored. It misses a
+    /// failure of a tenth of the series once in 850 times, and takes 10 s at 150 ms per request.</summary>
     private const int SpotSeries = 64;
 
-    /// <summary>The number of series in a spot check that are probed at both ends. It is also the size of further spot
-    /// checks, once a push has passed one.</summary>
+    /// <summary>The number of series in a spot check whose newest samples are probed too, not only the oldest. Once a
+    /// push has passed one spot check, further ones have this size.</summary>
     private const int ThoroughSeries = 8;
 
     /// <summary>The most series of a push that are checked one by one. The samples of further series are
@@ -73,7 +73,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
             var spot = all[.._spotSeries];
             var seemStored = await SpotCheckAsync(spot, missing, cancel);
             rest = [.. seemStored, .. all[spot.Length..]];
-            // If fewer than a quarter seem stored, those are probably samples that really are out of order.
+            // If under a quarter of the series seem stored, assume that none is, and that those are really out of
+            // order.
             var isUnstored = seemStored.Count < spot.Length / 4;
             if (seemStored.Count == spot.Length && await AreNearlyWholeAsync(spot[..ThoroughSeries], cancel))
             {
@@ -132,7 +133,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         return seemStored;
     }
 
-    /// <summary>False if the endpoint has only the beginning of a series, as after a kill during a search.</summary>
+    /// <summary>Probes the second newest sample of each series. Returns false if the endpoint has only the beginning of
+    /// a series, as after a kill during a search.</summary>
     private async ValueTask<bool> AreNearlyWholeAsync(int[][] spot, CancellationToken cancel)
     {
         foreach (var series in spot.Where(series => series.Length > 2))
@@ -140,12 +142,13 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         return true;
     }
 
-    /// <summary>False if the samples are out of order because another sender is ahead.</summary>
+    /// <summary>Probes the newest sample of each series. Returns false if the endpoint accepts none, which means that
+    /// another sender is ahead.</summary>
     private async ValueTask<bool> HasAnyNewestAsync(int[][] spot, CancellationToken cancel)
     {
         foreach (var series in spot)
         {
-            // The newest sample is in a later part, and a probe must not overtake that part.
+            // Do not probe if a later request has newer samples of the series: the probe must not overtake it.
             if (IsFollowed(series[^1])) return true;
             if ((await ProbeAsync(series[^1], cancel)).Verdict == Verdict.Accepted) return true;
         }

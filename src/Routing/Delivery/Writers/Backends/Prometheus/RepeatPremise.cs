@@ -11,7 +11,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 internal sealed class RepeatPremise(List<Fragment> fragments, SendOrder order, EntryDecoder decode)
 {
     private readonly List<Presumed> _presumed = [];
-    private readonly List<Presumed> _ofSearch = []; // if the search is interrupted, these samples are still waiting
+    private readonly List<Presumed> _ofSearch = []; // presumed by the running search; counted only when it ends
     private readonly HashSet<string> _disproved = new(StringComparer.Ordinal);
 
     /// <summary>Whether newer samples may have been sent first, in which case they prove nothing about these.</summary>

@@ -7,7 +7,7 @@ internal sealed class ResendBudget
     /// <summary>Resent samples per new sample, which is the extra traffic in the long run.</summary>
     private const double Share = 0.05;
 
-    /// <summary>Enough for the first searches of a small lane.</summary>
+    /// <summary>The budget at the start, which is enough for the first searches of a small lane.</summary>
     private const double InitialSamples = 1000;
 
     private const double SamplesMax = 100_000;

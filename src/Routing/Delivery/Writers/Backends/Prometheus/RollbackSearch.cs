@@ -10,8 +10,8 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 internal sealed class RollbackSearch(
     SampleSearch search, PushEntries entries, SampleRequests requests, SampleSplits splits, SampleMemory memory)
 {
-    /// <summary>The search steps of a push that need no budget, so that one job that has used up the budget does not
-    /// cost other jobs their samples.</summary>
+    /// <summary>The number of halvings in each push that do not count against the lane's search budget. One job that
+    /// has used up the budget then does not cost other jobs their samples.</summary>
     private const int FreeStepsMax = 32;
 
     /// <summary>After so many rejections in a row, further halving is unlikely to save samples. It takes up to 32 to

@@ -16,11 +16,12 @@ internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)
     private static readonly TimeSpan TrackedFor = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
-    /// <summary>The time in each <see cref="Period"/> for extra search steps. A nearby endpoint allows more of them.
-    /// </summary>
+    /// <summary>The time in each <see cref="Period"/> for search requests beyond the lane's usual limit. A fast
+    /// endpoint therefore allows more of them.</summary>
     private static readonly TimeSpan ExtraTimeMax = TimeSpan.FromSeconds(20);
 
-    /// <summary>Limits the extra steps to 1,000 a minute.</summary>
+    /// <summary>The minimum time that is charged for an extra search step, which limits them to 1,000 a
+    /// minute.</summary>
     private static readonly TimeSpan StepTimeMin = TimeSpan.FromMilliseconds(20);
 
     private Dictionary<long, long>? _newest; // timestamps by the hash of their series

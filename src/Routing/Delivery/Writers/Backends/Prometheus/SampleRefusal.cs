@@ -70,7 +70,8 @@ internal static partial class SampleRefusal
     [GeneratedRegex(@"\badd \d+ (?<kind>\w+)")]
     private static partial Regex RejectedItems();
 
-    // `for series {__name__="up"}`, `series: 'up{job="a"}'`, `series={…}`, or without labels `from series up`.
+    // Matches how errors name a series: `for series {__name__="up"}`, `series: 'up{job="a"}'`, `series={…}` or `from
+    // series up`.
     [GeneratedRegex("""
         series[ :=']+(?<name>[\w:]*)(?<labels>\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\})|from\ series\ (?<name>[\w:]+)(?![\w:{])
         """)]

@@ -65,13 +65,13 @@ internal sealed class SampleSearch : EntrySearch
         var isTracking = _memory.IsTracking;
         var (suspects, others) = Entries.Separate(Entries.All, entry => Memory.WasRefused(entry.Stream));
         if (suspects.Length == 0 && (!isTracking || others.Length == 0)) return false;
-        // Suspects are sent first: after a kill, a push counts as sent if the endpoint has its ordinary series.
+        // Send the recently rejected series first: after a kill, a push counts as sent if the endpoint has the others.
         var answer = suspects.Length == 0 ? default : await Port.SettleAsync(
             Entries.Slice(suspects, withMetadata: others.Length == 0), RetryPolicy.Endless, cancel);
         if (others.Length > 0)
             await SendInOrderAsync(isTracking ? _splits.GroupByOrder(others) : [others], isInDoubt: false, cancel);
 
-        // Search the suspects last, so that they cannot use up the steps that the ordinary series need.
+        // Resolve the recently rejected series last, so that they cannot use up the search budget of the others.
         _rollback.IsRejectionExpected = true;
         await ResolveAsync(suspects, answer, cancel);
         await ProveRepeatedAsync(cancel);
@@ -140,19 +140,20 @@ internal sealed class SampleSearch : EntrySearch
 
         if (SampleRefusal.IsRestKept(settled) && (part.Length > 1 || settled.IsInDoubt))
         {
-            // Bisecting costs twice the part. A repeat after a lost answer is no persistent rejection, so it is free.
+            // Let the search overdraw the resend budget by twice the part, which bisecting costs. It is not charged if
+            // the rejection may only be due to a repeat after a lost response.
             _overdraftMax = settled.IsInDoubt && SampleRefusal.IsOutOfOrder(settled) ? null : 2 * part.Length;
             await ConfirmAsync(part, settled, cancel);
             _overdraftMax = null;
             return;
         }
 
-        // Nothing of this attempt is stored, so its parts can be sent.
+        // The endpoint has rolled this attempt back, so the samples can be sent again in smaller requests.
         if (_isRetaken && settled.IsInDoubt
             && part.GroupBy(place => Entries[place].Fragment).ToArray() is [_, _, ..] fragments)
         {
-            // The earlier writer may have joined the fragments differently. The endpoint has each fragment whole or not
-            // at all.
+            // Resend by whole fragments: the endpoint has each whole or not at all, but the earlier writer may have
+            // joined them differently.
             await SendAsync(
                 [.. Halve(fragments).Select(half => Join(half.Select(one => one.ToArray())))], true, cancel);
             return;
@@ -179,10 +180,10 @@ internal sealed class SampleSearch : EntrySearch
         while (open.Length > 0 && !SampleRefusal.IsRestKept(answer) && IsAgeLimit(open, answer))
         {
             var (tooOld, skipped, rest) = await _ageLimit.RunAsync(open, answer, margin, cancel);
-            // If the rest is rejected again, the limit has moved meanwhile, and the next request has to lead it.
+            // Widen the margin for the next round, because the age limit moves with the clock during the search.
             margin = 2 * (margin + _requests.RequestTime);
             Reject(tooOld, answer);
-            // If these are out of order, the cause is a probe and not an earlier attempt.
+            // Send the samples that a probe has overtaken. They are not in doubt, since the probe explains a rejection.
             await SendAsync([skipped], isInDoubt: false, cancel);
             _isAgeRuledOut = tooOld.Length == 0;
             open = rest;
@@ -227,7 +228,7 @@ internal sealed class SampleSearch : EntrySearch
         {
             var open = await _repeats.CheckAsync(part, settled, cancel);
             if (open.Length < part.Length && Entries.ByStream(open).Length <= 1)
-                await SendAsync([open], isInDoubt: true, cancel); // it may no longer contain the rejected sample
+                await SendAsync([open], isInDoubt: true, cancel); // the rest may no longer contain the rejected sample
             else await IsolateAsync(open, settled, cancel);
         }
         else if (_repeats.HasUnchecked(part))
@@ -307,7 +308,7 @@ internal sealed class SampleSearch : EntrySearch
         if (!mayResend) Entries.Refuse(open, AsUnproven(settled, settled.IsInDoubt));
         else
         {
-            // If nothing was taken out, the same series together would only get the same answer.
+            // Split the series if none was removed, because the same request would only get the same response.
             var halves = open.Length == part.Length ? TrySplit(open, byStreamOnly: true) : null;
             foreach (var series in halves ?? [open]) await ProveAsync(series, settled.IsInDoubt, cancel);
         }
@@ -319,7 +320,7 @@ internal sealed class SampleSearch : EntrySearch
         var isOutOfOrder = SampleRefusal.IsOutOfOrder(settled);
         if (_premise.IsOvertaken && (isOutOfOrder || SampleRefusal.IsTooOld(settled)))
         {
-            // The newest sample of a series may have joined older ones that the endpoint has never accepted.
+            // Newer samples were sent first, so an accepted newest sample proves nothing about the older ones.
             Entries.Refuse(Older(part), settled.AsUnconfirmed());
             return;
         }
@@ -328,7 +329,8 @@ internal sealed class SampleSearch : EntrySearch
         var left = Entries.NotRefused(suspects);
         var isExplained = (isOutOfOrder && settled.IsInDoubt) || (left.Length < suspects.Length
             && (named.Length == 0 || left.Length == 0 || SampleRefusal.IsTooOld(settled)));
-        // Otherwise a sample before the newest of its series was rejected. If one series is out of order, all may be.
+        // If the rejection is unexplained, it was about an older sample, so those are unconfirmed. If one series is out
+        // of order, all may be.
         if (!isExplained) Entries.Refuse(Older(isOutOfOrder ? part : suspects), settled.AsUnconfirmed());
     }
 

@@ -66,7 +66,7 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
 
     public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
     {
-        // Other senders share Tempo's limit, so no pace proves that it has kept a large backlog.
+        // Tempo may silently discard a large backlog at any pace, because other senders share its limit.
         var mayBeDiscarded = settled.Verdict == Verdict.Accepted && part.Request is PacedRequest request
             && NeedsPace() && _pace.IsBacklogLarge(request.BytesPerTrace);
         var conclusion = await _otlp.ConcludeAsync(part, settled, cancel);

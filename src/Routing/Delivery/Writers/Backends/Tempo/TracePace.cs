@@ -11,7 +11,7 @@ internal readonly record struct PaceSetting(double TracesPerSecond, bool IsConfi
 /// traces above 10,000 live ones and answers 200, so it sustains about 650 a second. Thread-safe.</summary>
 internal sealed class TracePace(TimeProvider time)
 {
-    // Durations are seconds.
+    // The burst that the pace allows, in seconds of traces.
     private const double Burst = 2;
 
     /// <summary>Data that has waited this many seconds without any delivery indicates an outage, wherever on the path
@@ -33,7 +33,7 @@ internal sealed class TracePace(TimeProvider time)
     private readonly long _createdAt = time.GetTimestamp();
     private double _prunedAt;
     private double _recoveredAt = double.NegativeInfinity;
-    private double _bytesPerSecond; // the last pace
+    private double _bytesPerSecond; // the latest pace, in compressed bytes
     private double _nextAt = double.NegativeInfinity;
     private long _drainedTraces;
     private bool _isFailing;

@@ -45,7 +45,7 @@ internal sealed class TraceSource
         }
         else if (backlog.AddedBytes is { } added)
         {
-            // The count begins again when the node restarts.
+            // Add the growth of the lane's byte counter, which restarts from 0 when its node restarts.
             var before = _backlog.AddedBytes ?? 0;
             _input += added >= before ? added - before : Math.Min(added, backlog.Bytes);
         }

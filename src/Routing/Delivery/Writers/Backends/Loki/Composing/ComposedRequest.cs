@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>One request of a push to Loki: shared by several streams, or the own request of a stream at risk.</summary>
+/// <summary>One request of a push to Loki. It has several streams, or a single stream that Loki may reject as too old
+/// or too fast.</summary>
 internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<PushedStream> streams)
     : PushRequest(fragments)
 {
@@ -13,14 +14,15 @@ internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<Pu
 
     public override bool IsRepeatHarmful => Own?.IsLate == true;
 
-    /// <summary>The late or fast stream that is the request's only element; null for a shared request.</summary>
+    /// <summary>The request's only stream, if that has old timestamps or a high rate and is sent alone; null for a
+    /// shared request.</summary>
     public PushedStream? Own { get; init; }
 
     /// <summary>The bytes of <see cref="Own"/> that this request carries.</summary>
     public int OwnBytes { get; init; }
 
-    /// <summary>When the entries that were fresh when the request was composed become late; null if that does not
-    /// matter.</summary>
+    /// <summary>When the request's entries will be old enough for Loki to reject them, so that it must be composed
+    /// again; null if that does not matter.</summary>
     public DateTimeOffset? LateAt { get; set; }
 
     /// <summary>The value of <see cref="EndpointKnowledge.RateLimits"/> when the request was composed; null if a new

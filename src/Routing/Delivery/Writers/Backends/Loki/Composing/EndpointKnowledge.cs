@@ -3,7 +3,8 @@ using Weir.Protocol.Time;
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
 /// <summary>When a request may be sent, and whether its response can be trusted.</summary>
-/// <param name="ProofWait">The part of <paramref name="Wait"/> that only keeps a late stream unsharded.</param>
+/// <param name="ProofWait">The part of <paramref name="Wait"/> that only serves to keep Loki from sharding a stream
+/// with old timestamps, which could hide a rejection.</param>
 /// <param name="MayHideError">Loki may shard the stream, and report the error of the last shard only.</param>
 internal sealed record Departure(TimeSpan Wait, TimeSpan ProofWait, bool MayHideError)
 {
@@ -20,20 +21,21 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     /// <summary>The most streams that are tracked: ten times what Loki allows a tenant by default.</summary>
     public const int StreamsMax = 50_000;
 
-    // Durations are seconds. Loki forgets an idle stream after 30 minutes.
+    // How long a stream counts as known to Loki, in seconds like all durations here. Loki forgets it after 30 minutes.
     private const double ActiveFor = 15 * 60;
     private const double RejectedFor = 60 * 60;
     private const double Minute = 60;
 
-    // A stream whose lag stays within the tolerance for this long is always late, and not catching up.
+    // A stream whose lag behind the clock varies by at most LagTolerance for this long has a constant lag.
     private const double SteadyAfter = 10;
     private const double LagTolerance = 4;
 
-    /// <summary>The longest wait, in seconds, to keep a stream unsharded. A stream that would have to wait longer is
-    /// sharded already.</summary>
+    /// <summary>The longest wait, in seconds, to keep Loki from sharding a stream. A stream that would have to wait
+    /// longer is sharded already.</summary>
     private const double ProofWaitMax = 2;
 
-    // A lag this close to Loki's window is rejected only now and then, so it takes longer to trust.
+    // Loki rejects only some lines of a stream whose lag is within this distance of its out-of-order window. Such a lag
+    // must stay constant for longer before it is trusted.
     private const double EdgeWidth = 5 * Minute;
     private const double SteadyAtEdgeAfter = 10 * Minute;
 
@@ -117,7 +119,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
             {
                 var state = GetState(stream.Hash, now);
                 stream.IsNew = now - state.AcceptedAt > ActiveFor;
-                // Other nodes can use up the limit of a stream that they share with this one.
+                // A stream that was rate limited in the last minute is fast, because other nodes may share its limit.
                 var isLimited = now - state.Pace?.LimitedAt < Minute;
                 stream.IsFast = isLimited || state.BurstBytes + stream.Bytes > GetBurst(now);
                 stream.LateBefore = Math.Max(clock, state.Newest) - lateAfter;
@@ -149,7 +151,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         lock (_gate) return GetState(stream, Now).ShardedHours += hours;
     }
 
-    /// <summary>The size of the requests into which a stream at risk is cut.</summary>
+    /// <summary>The size of the requests into which a late or fast stream is cut, in bytes.</summary>
     /// <param name="mayWait">Whether the lane's budget allows waits that keep a late stream unsharded.</param>
     public int GetPieceBytes(PushedStream stream, bool mayWait)
     {
@@ -215,7 +217,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     /// <param name="oldestAccepted">The oldest acceptable timestamp, from Loki's response.</param>
     public void NoteTooFarBehind(int stream, long oldestAccepted)
     {
-        // A lower max_chunk_age, or another sender whose clock is ahead, makes younger entries late.
+        // From now on, count entries as late at half the age that Loki still accepts. Its window can be shorter with a
+        // lower max_chunk_age, or if another sender's clock is ahead.
         var seconds = Math.Clamp(GetLag(oldestAccepted) / 2, Minute, LateAfter.TotalSeconds);
         lock (_gate)
         {
@@ -271,8 +274,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
 
     private double GetRate(double now) => IsNamed(now) ? _namedRate : LokiLimits.StreamRate;
 
-    /// <summary>Loki does not report its burst, so once it has reported a rate, only one second of that rate is
-    /// assumed.</summary>
+    /// <summary>The assumed burst of Loki's per-stream rate limit, in bytes. Loki does not report it, so once Loki has
+    /// reported a rate, one second of that rate is assumed.</summary>
     private double GetBurst(double now) => IsNamed(now) ? _namedRate : LokiLimits.StreamBurst;
 
     private double GetLag(long timestamp) =>
@@ -283,7 +286,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         if (!_streams.TryGetValue(stream, out var state))
         {
             state = new StreamState();
-            // A stream beyond the limit stays new until others expire.
+            // Beyond the limit a stream is not tracked, so it counts as new until others expire.
             if (_streams.Count < StreamsMax) _streams[stream] = state;
         }
 

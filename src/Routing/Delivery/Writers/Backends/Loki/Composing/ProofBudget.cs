@@ -2,8 +2,8 @@ using Weir.Routing.Delivery.Writers.Pushes;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>The time that one lane may wait to keep late streams unsharded: it may prolong a catch-up by 30 s or
-/// double it, whichever is more. Both limits have a margin.</summary>
+/// <summary>Limits the time that one lane waits to keep Loki from sharding streams with old timestamps. Waiting may
+/// prolong a catch-up by 30 s or double it, whichever is more.</summary>
 internal sealed class ProofBudget(TimeProvider time)
 {
     /// <summary>The share of the time since the catch-up began that may be spent waiting.</summary>
@@ -21,7 +21,7 @@ internal sealed class ProofBudget(TimeProvider time)
 
     private TimeSpan Earned => time.GetElapsedTime(_beganAt) * Share;
 
-    /// <summary>Whether the next proof begins a new catch-up, so that a quiet day earns no more than the
+    /// <summary>Whether the budget starts afresh with the next wait, so that a quiet day earns no more than the
     /// allowance.</summary>
     private bool IsRested => _spent == TimeSpan.Zero || Earned - _spent >= Allowance;
 

@@ -20,7 +20,8 @@ internal sealed class PushedStream(int hash)
     /// <inheritdoc cref="Oldest"/>
     public long Newest { get; private set; } = long.MinValue;
 
-    /// <summary>How far an entry is behind an earlier entry of the push at most, in nanoseconds.</summary>
+    /// <summary>The most nanoseconds by which an entry's timestamp is behind that of an earlier entry of the
+    /// push.</summary>
     public double Disorder { get; private set; }
 
     /// <summary>Whether Loki may have to create the stream, which it rejects at the tenant's stream limit.</summary>

@@ -20,14 +20,14 @@ internal sealed record CompositionRules(
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal sealed class RequestComposer
 {
-    /// <summary>A stream with fewer bytes in a push is below any rate limit in real use.</summary>
+    /// <summary>A stream with fewer bytes in a push is assumed to be below any per-stream rate limit of Loki.</summary>
     public const int LargeBytesMin = 16 * 1024;
 
-    /// <summary>The usual difference between clocks, and between the lines of one source, is below this many
-    /// nanoseconds.</summary>
+    /// <summary>The usual limit, in nanoseconds, on how far clocks differ and how far one source's lines are out of
+    /// order.</summary>
     private const long Skew = 60 * UnixNanoseconds.PerSecond;
 
-    /// <summary>Entries within this many nanoseconds of the age limit can exceed it before they are sent.</summary>
+    /// <summary>Entries within this many nanoseconds of Loki's age limit can exceed it before they are sent.</summary>
     private const long CutoffMargin = 10 * Skew;
 
     private readonly CompositionRules _rules;
@@ -114,8 +114,8 @@ internal sealed class RequestComposer
         }
     }
 
-    /// <summary>Splits fragments into their sections and reads their timestamps, if a stream may be at risk. An
-    /// ordinary push stays unchanged.</summary>
+    /// <summary>Splits fragments into their sections and reads their timestamps, if Loki may reject a stream as too old
+    /// or too fast. An ordinary push stays unchanged.</summary>
     private void PrepareProof(long now)
     {
         var isFresh = _fragments.TrueForAll(fragment => IsFresh(fragment, now));
@@ -138,7 +138,7 @@ internal sealed class RequestComposer
                     GetStream(run.Stream).AddTimes(run.Oldest, run.Newest, run.Entries);
         }
 
-        // The push itself can move a stream's window ahead of the clock.
+        // If a stream has timestamps in the future, they move Loki's window forward, so more entries count as late.
         foreach (var stream in _streams)
             if (stream.Newest > now) stream.LateBefore = Math.Max(stream.LateBefore, stream.Newest - lateAfter);
     }
@@ -153,7 +153,7 @@ internal sealed class RequestComposer
     private List<PushedStream> ChooseOwn()
     {
         var own = _streams.FindAll(stream => stream.IsFast || (stream.IsLate && _knowledge.IsDue(stream)));
-        // If only one stream is left, it has its own request at no extra cost.
+        // If only one stream would share a request, it is alone anyway, so count it as such if it is late.
         if (own.Count == _streams.Count - 1) own.AddRange([.. _streams.Except(own).Where(stream => stream.IsLate)]);
         return own;
     }
@@ -174,7 +174,8 @@ internal sealed class RequestComposer
     private ComposedRequest JoinShared(List<PushedStream> shared, List<PushedStream> own, PushedStream? largest)
     {
         HashSet<PushedStream> removed = largest is null ? [.. own] : [.. own, largest];
-        // At its stream limit, Loki would refuse a new stream before a known one, and answer 204.
+        // Put new streams last. Loki reports only the last stream's error, so a new stream that it rejects at its
+        // stream limit would otherwise be lost behind a 204.
         var fragments = Select(stream => !stream.IsNew && !removed.Contains(stream));
         fragments.AddRange(Select(stream => stream.IsNew && !removed.Contains(stream)));
         var whole = largest is null ? null : FindWhole(largest);
@@ -185,8 +186,8 @@ internal sealed class RequestComposer
         return new ComposedRequest(fragments, shared);
     }
 
-    /// <summary>Adds the requests of the streams at risk. The streams take turns, so that neighbouring requests can be
-    /// sent at the same time.</summary>
+    /// <summary>Adds the requests of the late and fast streams. The streams take turns, so that neighbouring requests
+    /// can be sent at the same time.</summary>
     private void AddOwnRequests(List<ComposedRequest> requests, List<PushedStream> own)
     {
         var endpoint = _rules.Endpoint;

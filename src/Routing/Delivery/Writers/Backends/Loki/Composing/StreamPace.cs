@@ -1,12 +1,13 @@
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>The rate at which a fast stream is sent after Loki has named its limit. It starts below that limit, and
-/// rises while Loki accepts the stream, because sharding or an operator can raise the limit.</summary>
+/// <summary>The rate at which a fast stream is sent after Loki has reported its rate limit. It starts below that limit,
+/// and rises while Loki accepts the stream, because sharding or an operator can raise the limit.</summary>
 internal sealed class StreamPace(double limit)
 {
     private const double StartShare = 0.9;
 
-    // The growth per second of sending. Each rejection halves it, so that a fixed limit is seldom hit again.
+    // The relative growth of the rate per second of sending. Each rejection halves it, so that a fixed limit is seldom
+    // hit again.
     private const double GrowthMax = 0.1;
     private const double GrowthMin = 0.001;
 

@@ -7,7 +7,8 @@ internal sealed class StreamState
 {
     public const double Never = double.NegativeInfinity;
 
-    /// <summary>Loki's estimate of a rate falls by 40 % each second, so older bytes do not matter.</summary>
+    /// <summary>The cap on <see cref="ShardBytes"/>. Loki's estimate of a stream's rate falls by 40 % each second, so
+    /// older bytes do not matter.</summary>
     private const double ShardBytesMax = 5 * LokiLimits.UnshardedRate;
 
     /// <summary>A stream with fewer bytes per second counts as quiet.</summary>
@@ -21,8 +22,8 @@ internal sealed class StreamState
 
     public double ProvenAt { get; set; } = Never;
 
-    /// <summary>Late lines that were accepted in shared requests since <see cref="ProvenAt"/>. The next proof vouches
-    /// for them.</summary>
+    /// <summary>Lines with old timestamps that were accepted in shared requests since the stream last had its own
+    /// request. If its next own request is accepted too, they count as stored.</summary>
     public int UnprovenLines { get; set; }
 
     /// <summary>The number of hours for which the stream has needed a time shard.</summary>

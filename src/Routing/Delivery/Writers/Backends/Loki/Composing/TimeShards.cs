@@ -21,7 +21,7 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
 
     private const int Day = 24 * Hour;
 
-    /// <summary>The number of a stream's hours that get hourly shards. Beyond it, daily shards are tried
+    /// <summary>The most hours of one stream that get hourly shards. After that, daily shards are tried
     /// first.</summary>
     private const int FirstHoursMax = 4;
 

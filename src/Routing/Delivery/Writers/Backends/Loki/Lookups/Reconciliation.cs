@@ -19,7 +19,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 internal sealed class Reconciliation(
     LaneKey lane, EndpointSettings endpoint, string tenant, LookupEvents events, SnappyEncoders encoders)
 {
-    // A push with an unknown outcome is looked up after twice the minimum backoff, which is a second by default. A 500
+    // A push with an unknown outcome is looked up after this many minimum backoffs, which is a second by default. A 500
     // or a broken connection can occur while the endpoint is still storing the push.
     private const int SettleBackoffs = 2;
 
@@ -39,7 +39,8 @@ internal sealed class Reconciliation(
     /// <summary>The most entries of a page, which is Loki's default limit.</summary>
     public const int PageEntriesMax = 5000;
 
-    // A page is sized for the sought entries and as many others. Smaller pages than this would only take more queries.
+    // The smallest page size of a query. Pages have room for twice the sought entries, but smaller ones than this would
+    // only take more queries.
     private const int PageEntriesMin = 100;
 
     // Loki's error for a page that is too large: "limit > max_entries_limit_per_query (5000 > 1000)".

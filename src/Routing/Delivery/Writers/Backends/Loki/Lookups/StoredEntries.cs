@@ -16,7 +16,7 @@ internal sealed record StoredStream(IReadOnlyDictionary<string, string> Labels, 
 /// labels.</param>
 internal sealed record StoredEntries(IReadOnlyList<StoredStream> Streams, bool IsCategorized)
 {
-    // data > result > stream > values > value > metadata, and room for what newer versions nest.
+    // The JSON depth limit: data > result > stream > values > value > metadata, plus room for newer versions.
     private const int DepthMax = 16;
 
     private const string Categorized = "categorize-labels";
