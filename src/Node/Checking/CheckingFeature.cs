@@ -28,7 +28,7 @@ internal static class CheckingFeature
         Func<IReadOnlyList<ComponentState>> running)
     {
         var roles = new FleetRoles(settings, state);
-        // A revision replaces the local file, so a reload would not read that file.
+        // A managed host runs a revision instead of its local file, so these routes must not read that file.
         if (settings.Managed.Managed == true) settings = settings with { Path = null, HostFolder = null };
         yield return new ConfigurationRoutes(state, settings.Configuration, CreateReader)
         {

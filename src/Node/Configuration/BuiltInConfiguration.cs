@@ -42,8 +42,8 @@ internal static class BuiltInConfiguration
         var text = new StringBuilder();
         var docker = FindDocker(environment, exists);
         if (docker is not null) text.Append(Docker.Replace("DOCKER_HOST", docker, StringComparison.Ordinal));
-        // The container's log is the better copy, because it also has the output of a crash. An engine at another
-        // address may not be the one that runs this container.
+        // Prefer to read Weir's own log from its container, which also has the output of a crash. This needs the
+        // default socket, because an engine at another address may not be the one that runs this container.
         var readsOwnContainer = ownContainer.Length > 0 && docker == $"unix://{DockerSocket}";
         text.Replace("OWN_RULE", readsOwnContainer ? OwnContainerRule : "");
         var excluded = systemLog == SystemLogChoice.Syslog ? CopiesOfSyslog : "";
@@ -172,7 +172,7 @@ internal static class BuiltInConfiguration
 
         """;
 
-    /// <summary>On Debian and Ubuntu, rsyslog writes the lines of these files to /var/log/syslog too.</summary>
+    /// <summary>Excludes the files whose lines rsyslog also writes to /var/log/syslog on Debian and Ubuntu.</summary>
     private const string CopiesOfSyslog =
         "\n\n\t\t__path_exclude__ = \"/var/log/{cron,daemon,kern,lpr,mail,user}.log\",";
 

@@ -66,7 +66,8 @@ internal sealed record ReadConfiguration(
     /// server is disabled, and null if the file does not specify one.</summary>
     public string? ListenAddress { get; init; }
 
-    /// <summary>A <c>server</c> block in Alloy's syntax asks for 0.0.0.0:12345.</summary>
+    /// <summary>Whether a <c>server</c> block in an Alloy-syntax file requests the listen address
+    /// 0.0.0.0:12345.</summary>
     internal bool OpensDefaultPort { get; init; }
 
     /// <summary>The <c>server.http_path_prefix</c> of a Promtail file; "" if there is none.</summary>
@@ -93,8 +94,8 @@ internal sealed record ReadConfiguration(
     /// <summary>The places of the components' blocks, by id.</summary>
     public IReadOnlyDictionary<string, SourcePlace> Places { get; init; } = new Dictionary<string, SourcePlace>();
 
-    /// <summary>Plans the components from the exports of those that run. The graph asks again when these exports
-    /// change.</summary>
+    /// <summary>Plans the components, given the exports of the running components. The graph calls it again when these
+    /// exports change.</summary>
     public PlanGraph Plan { get; init; } = _ => GraphPlan.Of(Plans ?? []);
 
     /// <summary>Evaluates a block that is needed before the graph runs; it refers to no component.</summary>
@@ -284,7 +285,7 @@ internal sealed class ConfigurationReader
         return ReadConfiguration.Of(null, diagnostics.Sorted());
     }
 
-    // The operator has chosen to ignore errors of the conversion.
+    // Downgrades a conversion error to a warning, for --config.bypass-conversion-errors.
     private static Diagnostic Bypassed(Diagnostic finding) => finding with { Severity = DiagnosticSeverity.Warning };
 
     private static ComponentPlan PlanOf(ConfiguredBlock block) => new(

@@ -31,8 +31,8 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     private readonly Metric _failures =
         metrics.Counter("weir_config_load_failures_total", "Configurations that failed to load.").With();
 
-    // There is no label for the cluster's name. Agents and writers differ on purpose, which Alloy's alert would report
-    // as drift.
+    // Unlike in Alloy, this metric has no label for the cluster's name. Agents and writers have different
+    // configurations on purpose, which Alloy's alert would report as drift.
     private readonly MetricFamily _digest = metrics.Gauge(
         "alloy_config_hash", "Always 1; the label has the hash of the running configuration.", "sha256");
 
@@ -66,7 +66,7 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         if (StartWarning is { } warning) (faults, _doubts) = ([warning, .. faults], [warning.Message, .. _doubts]);
         foreach (var block in read.Disabled)
             faults.Add(ConfigurationFaults.Skipped.Create(block.Id).With("reason", block.Reason));
-        // The status shows only the first skipped component, so the sources get a note that names all of them.
+        // The status shows only the first skipped component, so add one fault that names all skipped sources.
         var sources = read.Disabled.Where(block => ComponentKinds.IsInput(block.Name)).Select(block => block.Id);
         var sourceList = string.Join(", ", sources);
         if (sourceList.Length > 0) faults.Add(ConfigurationFaults.SourcesSkipped.Create(sourceList));

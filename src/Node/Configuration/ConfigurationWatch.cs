@@ -9,13 +9,15 @@ namespace Weir.Node.Configuration;
 /// <summary><c>--config.watch</c>: reloads when the text of the configuration file or folder changes.</summary>
 internal sealed class ConfigurationWatch(string path, IProcessLog log, TimeProvider time)
 {
-    /// <summary>Half of a file can be valid, so a new text must stay the same for this long.</summary>
+    /// <summary>How long a changed text must stay the same before it is loaded, because a half-written file can be
+    /// valid.</summary>
     private static readonly TimeSpan StableFor = TimeSpan.FromSeconds(1);
 
-    /// <summary>For file systems without inotify.</summary>
+    /// <summary>How often the files are read without a change event, for file systems without inotify.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Runs until it is cancelled. An invalid text is tried once.</summary>
+    /// <summary>Watches and reloads until it is cancelled. An invalid text is loaded once, and not retried until it
+    /// changes.</summary>
     /// <param name="loaded">The files that the node has started with.</param>
     public async Task RunAsync(
         IReadOnlyList<SourceFile> loaded, Func<CancellationToken, Task> reload, CancellationToken cancel)

@@ -5,12 +5,14 @@ namespace Weir.Node.Configuration;
 /// <summary>Reloads the built-in configuration when Docker's socket appears after the start.</summary>
 internal sealed class DockerSocketWatch(Func<string, string?> environment, Func<string, bool> exists, TimeProvider time)
 {
-    /// <summary>The scan for log files has the same period, so a host without Docker wakes no more often.</summary>
+    /// <summary>How often to check for the socket. It equals the period of the scan for log files, so it adds no
+    /// wake-ups.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     private volatile bool _hasExisted;
 
-    /// <summary>Once the socket was found, a reload while Docker restarts does not remove its components.</summary>
+    /// <summary>Returns whether the socket has ever been found, so that a reload while Docker restarts does not remove
+    /// the Docker components.</summary>
     public bool CheckSocket(string path)
     {
         if (!_hasExisted && exists(path)) _hasExisted = true;

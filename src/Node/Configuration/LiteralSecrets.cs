@@ -7,7 +7,8 @@ namespace Weir.Node.Configuration;
 /// <summary>Warns about credentials that are written into a candidate configuration.</summary>
 internal static class LiteralSecrets
 {
-    /// <summary>For commands only: like <c>weir validate</c>, it reads the modules that the file imports.</summary>
+    /// <summary>Returns a warning for each literal credential. Call it only from CLI commands, because it reads the
+    /// modules that the file imports.</summary>
     public static IEnumerable<string> Warn(SourceFile file) =>
         new ConfigurationReader(Stability.Experimental, new ConfigurationFormat(), new HostInspection())
             .ReadFiles([file]).Findings.Where(finding => finding.Code == PlainSecretCheck.Code)

@@ -11,10 +11,12 @@ internal static class SystemLogChoice
 
     private const int MarkVersion = 1;
 
-    /// <summary>Where both exist, as on Debian 11, the second is a subset of the first.</summary>
+    /// <summary>The possible system logs, in order of preference. Where both exist, as on Debian 11, the second is a
+    /// subset of the first.</summary>
     private static readonly string[] Candidates = [Syslog, "/var/log/messages"];
 
-    /// <summary>Does nothing when the storage folder has been used before.</summary>
+    /// <summary>Stores the path of the first readable system log. Does nothing if the storage folder already has a
+    /// spool.</summary>
     /// <param name="isReadable">Usually <see cref="IsReadable"/>.</param>
     public static void Record(string storagePath, string spoolPath, Predicate<string> isReadable)
     {
@@ -22,8 +24,9 @@ internal static class SystemLogChoice
             WholeFile.Replace(Path.Combine(storagePath, StorageFolder.SystemLog), path + "\n", WholeFile.Private);
     }
 
-    /// <summary>The embedded store gets the chosen system log. Loki or a fleet gets it only if this node has collected
-    /// it before, so that neither that step nor an upgrade changes the streams.</summary>
+    /// <summary>Returns the path of the system log to collect. A node that sends to Loki or a fleet collects it only if
+    /// it has done so before for its embedded store, so that neither a change of destination nor an upgrade changes the
+    /// streams.</summary>
     /// <returns>Null if none is collected.</returns>
     public static string? Select(string storagePath, bool sendsToOwnStore)
     {

@@ -6,7 +6,7 @@ namespace Weir.Node.Configuration;
 /// show that, because of comments, computed names and remote modules. Thread-safe.</summary>
 internal sealed class VariableReads(Func<string, string?> environment)
 {
-    // Only variables that are set, which limits the size.
+    // The names that were read. Only variables that are set are recorded, which limits the size.
     private readonly ConcurrentDictionary<string, bool> _names = new();
 
     public string? Read(string name)

@@ -142,8 +142,9 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     /// <returns>False if the batch is full, and more lines may be buffered.</returns>
     public bool Fill(LogBatch batch, TailLabels labels, bool ended) => Fill(batch, labels, ended, machine: null);
 
-    /// <summary>Adds lines to the batch, and stops before a line at which the machine suspects a gap.</summary>
-    /// <returns>False if the batch is full, or the machine suspects a gap.</returns>
+    /// <summary>Adds lines to the batch, and stops before a line at which <paramref name="machine"/> suspects missing
+    /// lines.</summary>
+    /// <returns>False if the batch is full, or if it stopped at a suspected gap.</returns>
     internal bool Fill(LogBatch batch, TailLabels labels, bool ended, ReaderMachine? machine)
     {
         HasMore = false;

@@ -71,14 +71,16 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// <summary>The latest timestamp that was read; 0 if none was.</summary>
     internal long Latest => Math.Max(Resume, Math.Max(Stdout.Latest, Stderr.Latest));
 
-    /// <summary>Whether the log had a line at this place. <see cref="OfSeconds"/> only names a time.</summary>
+    /// <summary>Whether this position refers to an actual line of the log. One from <see cref="OfSeconds"/> is only a
+    /// point in time.</summary>
     internal bool IsAtLine => Stdout.Lines > 0 || Stderr.Lines > 0 || Resume % UnixNanoseconds.PerSecond != 0;
 
-    /// <summary>Whether a line is known to be stored before all unread lines.</summary>
+    /// <summary>Whether the line with this timestamp is known to precede all unread lines in the log.</summary>
     internal bool IsAfter(long timestamp, bool isStderr)
     {
         var stream = isStderr ? Stderr : Stdout;
-        // Otherwise the place is before a held or unfinished line, whose order among the other stream's is unknown.
+        // The position must be at the last line read. If it is before a held or unfinished line, the order between
+        // stdout and stderr is unknown there.
         var isAtLastLine = (Stdout.Timestamp == Resume && Stdout.Lines > 0)
             || (Stderr.Timestamp == Resume && Stderr.Lines > 0);
         return isAtLastLine && timestamp <= Resume
@@ -104,10 +106,9 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
         + $"{Stderr.Timestamp} {Stderr.Lines} {Stderr.Latest} {Finished}{FormatOptional()}"));
 
     /// <summary>Parses a stored position.</summary>
-    /// <remarks>
-    /// A stage that holds lines back lowers the offset below the context's. Then everything after the offset is read
-    /// again, on both streams: the offset does not say which of them has the held line.
-    /// </remarks>
+    /// <remarks>If a stage held lines back, the position's offset is earlier than the resume time in its context. Both
+    /// stdout and stderr are then read again from the offset, because it is unknown which of them has the held
+    /// line.</remarks>
     public static ContainerPlace Of(SourcePosition position)
     {
         if (!TryParse(position.Context, out var place))

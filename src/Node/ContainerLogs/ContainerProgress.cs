@@ -17,8 +17,8 @@ public sealed record TailStatus(
 /// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
 internal sealed class ContainerProgress(string id, string name, TailLabels labels, TimeProvider time, Action changed)
 {
-    /// <summary>Shorter failures are not reported, because they are routine when a container starts or is removed, or a
-    /// server restarts.</summary>
+    /// <summary>How long a log must keep failing before that is reported. Short failures are routine when a container
+    /// starts or is removed, or a server restarts.</summary>
     private static readonly TimeSpan FailingTimeMax = TimeSpan.FromSeconds(30);
 
     private volatile Fault? _problem;
@@ -67,7 +67,8 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         set => _isSending = value;
     }
 
-    /// <summary>The reader has asked for a second connection, and has not caught up since.</summary>
+    /// <summary>Whether the reader has requested a replacement connection to the log, and has not caught up
+    /// yet.</summary>
     public bool IsReplacing
     {
         get => _isReplacing;
@@ -83,7 +84,7 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         set => _isPolling = value;
     }
 
-    /// <summary>False if the rules drop both streams. Nothing can be lost then.</summary>
+    /// <summary>False if the relabel rules drop both stdout and stderr. Unread lines are then not a loss.</summary>
     public bool IsWanted => (_labels.Stdout ?? _labels.Stderr) is not null;
 
     public TailStatus Status
@@ -100,7 +101,8 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
     public Fault? Problem => _problem;
 
     /// <summary>Records that the log could not be opened or read.</summary>
-    /// <param name="isPermanent">A retry will not help, or the request has hung, so it is a problem at once.</param>
+    /// <param name="isPermanent">Whether to report the problem at once, because a retry will not help or the request
+    /// has hung.</param>
     public void NoteFailure(Fault fault, bool isPermanent)
     {
         if (time.GetElapsedTime(_failingSince ??= time.GetTimestamp()) >= FailingTimeMax || isPermanent)

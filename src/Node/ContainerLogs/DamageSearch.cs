@@ -10,7 +10,8 @@ internal sealed record TailSample(long Records, IReadOnlyList<long> Head, bool H
     public long Earliest => Head.DefaultIfEmpty(long.MaxValue).Min();
 }
 
-/// <summary>A tail without a damaged record. It counts from the end, so it begins later as the log grows.</summary>
+/// <summary>The last <c>Records</c> records of a log, none of which is damaged. They are counted from the end, so the
+/// same count starts at a later line once the log grows.</summary>
 /// <param name="HasPlace">Whether the tail reaches back to the lines that were already read, so that no line has to be
 /// skipped.</param>
 /// <param name="IsDamageCertain">Whether damage was confirmed. If not, a longer tail may have failed only because the
@@ -21,8 +22,8 @@ internal sealed record IntactTail(int Records, bool HasPlace, bool IsDamageCerta
 /// record fails, or returns too few records.</summary>
 internal static class DamageSearch
 {
-    /// <summary>The longest tail to try without evidence of damage. Such a search is only a precaution, and must not
-    /// delay a long backlog.</summary>
+    /// <summary>The most records to request from the end of a log without evidence of damage. Such a search is only a
+    /// precaution, and must not delay a long backlog.</summary>
     private const int PrecautionTailMax = 16 * 1024;
 
     /// <summary>Replaces <see cref="PrecautionTailMax"/> for servers that skip the rest of a damaged file.</summary>
@@ -45,7 +46,8 @@ internal static class DamageSearch
             var sample = await probe.SampleTailAsync(tail, cancel);
             if (sample.HasError || sample.Records < tail)
             {
-                // A log that is merely short never has fewer records than before.
+                // Fewer records than a shorter request returned prove damage. A log that is merely short cannot do
+                // that.
                 isDamaged |= sample.HasError || sample.Records < intact;
                 if (!isDamaged && tooLong == 0 && await IsWholeLogAsync(probe, sample, cancel)) return null;
                 tooLong = tail;
@@ -53,7 +55,8 @@ internal static class DamageSearch
             }
 
             intact = tail;
-            // One step beyond the place, because the log grows until it is opened.
+            // Stop one step after the tail has reached the read position. The margin allows for the log growing before
+            // it is opened.
             if (isPlaceReached && tail >= LogProbe.TailMin)
             {
                 var isCertain = hasEvidence || isDamaged;

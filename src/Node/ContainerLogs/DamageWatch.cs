@@ -14,7 +14,8 @@ internal sealed class DamageWatch
     public void Begin(LogOpening opening, LogTraits traits, long runStart)
     {
         _end = traits.AtDamage == DamageResponse.SkipFile ? opening.End : 0;
-        // After damage in a rotated file, the response continues with the next file, and does reach the last line.
+        // Damage in a rotated file needs its own search: the response skips to the next file and still reaches the last
+        // line.
         _maySearch = _end > 0 && traits.Rotates;
         _runStart = _maySearch ? runStart : 0;
         _isBeforeRun = false;
@@ -22,8 +23,8 @@ internal sealed class DamageWatch
 
     public bool IsEndDue => _end > 0;
 
-    /// <param name="position">The timestamp of the last line that was read before this response, or 0 if the response
-    /// has included that line.</param>
+    /// <param name="position">The timestamp of the last line that was read before this response, or 0 if this response
+    /// has repeated that line.</param>
     public Doubt Examine(long next, long position)
     {
         if (_end == 0) return Doubt.None;

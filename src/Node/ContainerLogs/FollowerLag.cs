@@ -2,29 +2,33 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Estimates whether the server's follower was far enough behind to skip a file. It finishes its open file and
-/// then opens the newest one, so a skip shows only as a jump in the timestamps.</summary>
+/// <summary>Estimates whether the server's follower (the routine that streams a log with <c>follow</c>) fell far enough
+/// behind to skip a rotated file. It finishes its open file and then opens the newest one, so a skip shows only as a
+/// jump in the timestamps.</summary>
 /// <remarks>Lines are counted in windows. A line is part of a backlog if a whole window arrived after it was written.
 /// Times are Unix nanoseconds on the server's clock.</remarks>
 internal sealed class FollowerLag(LogTraits traits)
 {
-    /// <summary>The lines in a window. Docker queues 4,096 lines before a slow reader blocks its follower.</summary>
+    /// <summary>The lines in one measurement window. Docker queues 4,096 lines before a slow client blocks its log
+    /// stream.</summary>
     private const int WindowLines = 1024;
 
-    /// <summary>The minimum size of a window in bytes. It is more than accumulates during a pause between two
+    /// <summary>The minimum size of a measurement window in bytes. It exceeds the data that accumulates between two
     /// reads.</summary>
     private const int WindowBytesMin = 64 * 1024;
 
     /// <summary>The bytes that the json-file driver adds to each line.</summary>
     private const int LineOverheadBytes = 70;
 
-    /// <summary>The follower can take this long from the end of one file to the next.</summary>
+    /// <summary>The time that the server may need to switch from the end of one log file to the next, in
+    /// nanoseconds.</summary>
     private const long SwitchTime = UnixNanoseconds.PerSecond / 100;
 
     /// <summary>A reader that has waited this long for its pipeline is behind, however few lines there are.</summary>
     private static readonly TimeSpan BlockedMin = TimeSpan.FromSeconds(5);
 
-    // Decoding is slower than writing, but a follower reads more than this while one file fills.
+    // The size of a measurement window. It is a fraction of a log file, because the server streams at least this much
+    // while one file fills.
     private readonly long _windowBytes =
         Math.Min(traits.FileBytes / 2, Math.Max(WindowBytesMin, traits.FileBytes / 16));
 
@@ -72,7 +76,7 @@ internal sealed class FollowerLag(LogTraits traits)
         WindowSpan = Math.Min(timestamp - _windowFirst, UnixNanoseconds.PerSecond);
     }
 
-    /// <summary>The pipeline has accepted a batch.</summary>
+    /// <summary>Records how long the reader waited for the pipeline to accept a batch.</summary>
     public void NoteSent(TimeSpan waited, long now)
     {
         _waited += waited;
@@ -80,10 +84,11 @@ internal sealed class FollowerLag(LogTraits traits)
             _blockedUntil = now;
     }
 
-    /// <summary>Whether a file can have filled before this line. No engine writes a byte per nanosecond.</summary>
+    /// <summary>Whether the jump to the timestamp <paramref name="next"/> occurs in a burst and is long enough for a
+    /// whole file to have filled. It assumes that no engine writes a byte per nanosecond.</summary>
     public bool IsJumpInBurst(long next) => IsInBurst && next - Last >= traits.FileBytes;
 
-    /// <summary>Whether the next line already existed when the last one was read. If not, the follower had reached the
+    /// <summary>Whether the next line already existed when the last one was read. If not, the server had reached the
     /// end of the log.</summary>
     public bool WasWaiting(long next) => next <= _lastReadAt + SwitchTime;
 

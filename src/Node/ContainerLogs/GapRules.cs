@@ -31,13 +31,15 @@ internal enum GapVerdict : byte
 /// missing.</param>
 internal sealed record LogGap(long From, long To, GapCause Cause)
 {
-    /// <summary>A line in the range was seen unread, or was read and never left a stage.</summary>
+    /// <summary>Whether a line in the range is known to exist: a check saw it in the log, or it was read but stayed in
+    /// a stage.</summary>
     public bool HasKnownLine { get; init; }
 
-    /// <summary>The server had ended the last response normally, and no run has started since.</summary>
+    /// <summary>Whether the server ended the last response normally, and the container has not started again.</summary>
     public bool WasReadToEnd { get; init; }
 
-    /// <summary>The log was truncated or found empty, or it has no size limit.</summary>
+    /// <summary>Whether the log may have been cleared on purpose: it was truncated or found empty, or it has no size
+    /// limit.</summary>
     public bool MayBeCleared { get; init; }
 
     /// <summary>Another node may have read the range.</summary>
@@ -54,7 +56,7 @@ internal static class GapRules
     public static GapVerdict Decide(LogGap gap) => gap.Cause switch
     {
         GapCause.Damaged => GapVerdict.Loss,
-        GapCause.Unverified => GapVerdict.Note, // the known lines in its range may still arrive
+        GapCause.Unverified => GapVerdict.Note, // only a note, because the lines in this range may still arrive
         _ when gap.HasKnownLine => GapVerdict.Loss,
         GapCause.Removed => gap.WasReadToEnd ? GapVerdict.Nothing : GapVerdict.Note,
         _ when gap.WasHandedOver => GapVerdict.Note,

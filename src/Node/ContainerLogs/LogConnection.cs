@@ -6,7 +6,7 @@ namespace Weir.Node.ContainerLogs;
 /// <param name="Since">The time from which lines were requested.</param>
 /// <param name="RequestedAt">When the request was sent. The server has opened all files with lines up to this
 /// time.</param>
-/// <param name="AnsweredAt">When the response began. Later lines come from the server's follower.</param>
+/// <param name="AnsweredAt">When the response began. Lines written after this time are streamed live.</param>
 /// <param name="ServerAhead">The minimum by which the server's clock is ahead of ours. The real difference can be a
 /// second more.</param>
 internal sealed record LogOpening(long Since, long RequestedAt, long AnsweredAt, long ServerAhead)
@@ -14,7 +14,8 @@ internal sealed record LogOpening(long Since, long RequestedAt, long AnsweredAt,
     /// <summary>The timestamp of the log's last line before the request, or 0 if it is unknown.</summary>
     public long End { get; init; }
 
-    /// <summary>The response has only a tail, which <see cref="DamageSearch"/> has found.</summary>
+    /// <summary>Whether the response starts after a damaged record, which <see cref="DamageSearch"/> has
+    /// located.</summary>
     public bool IsAfterDamage { get; init; }
 }
 
@@ -25,7 +26,7 @@ internal sealed class LogConnection(
 {
     private const int FrameHeaderBytes = 8;
 
-    /// <summary>Enough for a frame's header and a timestamp.</summary>
+    /// <summary>The bytes to peek at the start of a response: enough for a frame's header and a timestamp.</summary>
     private const int HeadBytes = 48;
 
     private readonly CancellationTokenSource _closed = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -42,7 +43,8 @@ internal sealed class LogConnection(
 
     public bool BeginsWithStderr { get; private set; }
 
-    /// <summary>Completes when a read will not wait. It holds no memory, because most containers are quiet.</summary>
+    /// <summary>Completes when data can be read without waiting. It needs no buffer, which saves memory because most
+    /// containers are quiet.</summary>
     public Task WaitToReadAsync() => _ready ??= _head.IsEmpty
         ? body.ReadAsync(Memory<byte>.Empty, _closed.Token).AsTask() : Task.CompletedTask;
 

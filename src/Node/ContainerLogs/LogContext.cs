@@ -39,10 +39,12 @@ internal sealed record LogTraits(LogServer Server, bool IsTerminal)
     /// every ten seconds.</summary>
     public long FileBytes { get; init; }
 
-    /// <summary>A follower misses a rotation that happens while it sends the existing lines.</summary>
+    /// <summary>Whether a request with <c>follow</c> misses a rotation that happens while the server sends the existing
+    /// lines.</summary>
     public bool MissesEarlyRotation { get; init; }
 
-    /// <summary>A follower often ends before the last line of a run.</summary>
+    /// <summary>Whether a request with <c>follow</c> often ends before the last line that the container
+    /// wrote.</summary>
     public bool EndsEarly { get; init; }
 
     /// <summary>Whether the server decodes all lines before <c>since</c>. A request with <c>tail</c> avoids that
@@ -52,8 +54,9 @@ internal sealed record LogTraits(LogServer Server, bool IsTerminal)
     /// <summary>Whether the server applies <c>since</c> only until the first line that matches.</summary>
     public bool FiltersOnlyStart { get; init; }
 
-    /// <summary>Docker 20.10 leaves out all rotated files if the oldest compressed one ends before <c>since</c>. And
-    /// overlapping requests share decompressed copies by name, although a rotation renames the files.</summary>
+    /// <summary>Whether the server mishandles compressed rotated files. Docker 20.10 leaves out all rotated files if
+    /// the oldest compressed one ends before <c>since</c>. Its concurrent requests also share decompressed copies by
+    /// file name, although a rotation renames the files.</summary>
     public bool ConfusesCompressedFiles { get; init; }
 
     /// <summary>Whether the log has no size limit, so that rotation cannot explain a missing position.</summary>
@@ -68,7 +71,7 @@ internal sealed record LogTraits(LogServer Server, bool IsTerminal)
     /// exit.</summary>
     public bool RemovesItself { get; init; }
 
-    /// <summary>Whether the server's follower drops lines after the container has exited. See
+    /// <summary>Whether a request with <c>follow</c> drops lines after the container has exited. See
     /// <see cref="RunLease"/>.</summary>
     public bool DropsLinesAfterExit { get; init; }
 
@@ -101,7 +104,8 @@ internal abstract record LogContext(
         string id, LogTraits traits, HttpResponseMessage log, CancellationToken cancel) =>
         Task.FromResult(new LogFormat(new LogOrigin(traits.Server), traits.IsTerminal));
 
-    /// <summary>Whether the container's run that a response belongs to is known to be still running.</summary>
+    /// <summary>Whether the container is known to be still in the run (from start to exit) that <paramref name="run"/>
+    /// describes.</summary>
     internal virtual Task<bool> IsRunningAsync(string id, LogOrigin run, CancellationToken cancel) =>
         Task.FromResult(true);
 
@@ -110,7 +114,7 @@ internal abstract record LogContext(
     /// <exception cref="IOException">The server cannot be queried now.</exception>
     internal abstract Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel);
 
-    /// <summary>Whether a removed container of this name ran Weir, and nothing else.</summary>
+    /// <summary>Whether a removed container with this name had Weir as its main process.</summary>
     /// <exception cref="IOException">The server cannot be queried now.</exception>
     internal virtual Task<bool> WasWeirAsync(string name, CancellationToken cancel) => Task.FromResult(false);
 

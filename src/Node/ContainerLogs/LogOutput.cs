@@ -51,7 +51,8 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
     {
         var counts = Lines.TakeCounts();
         context.Count(counts);
-        // A position that stayed behind dropped lines could be rotated away, which would look like a loss.
+        // Advance the position past dropped lines too. Otherwise rotation could remove the line at the position, which
+        // would look like a loss.
         var hasDropped = counts.Empty + counts.Unwanted > 0 && progress.IsWanted;
         if (batch.Count == 0 && !evenIfEmpty && !hasDropped)
         {

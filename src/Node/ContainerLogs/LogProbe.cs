@@ -23,11 +23,12 @@ internal enum UnfinishedState : byte
 /// <remarks>Every method throws <see cref="IOException"/> if the log cannot be read now.</remarks>
 internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
 {
-    /// <summary>The range of <see cref="LogRequest.Tail"/> in searches for the position.</summary>
+    /// <summary>When searching for the read position, <see cref="LogRequest.Tail"/> grows by this factor between these
+    /// bounds.</summary>
     public const int TailMin = 4096, TailMax = 16 * 1024 * 1024, TailFactor = 4;
 
-    /// <summary>A tail length that is enough for a reader that has kept up, and for all pieces of a long
-    /// line.</summary>
+    /// <summary>A number of last lines to request. It is enough for a reader that has kept up, and for all pieces of a
+    /// long line.</summary>
     public const int ShortTail = 64;
 
     /// <summary>A response that is silent for longer counts as ended. At worst, lines are then duplicated.</summary>
@@ -126,7 +127,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
     public async Task<long> FindLastRecordAsync(long since, CancellationToken cancel)
     {
         var last = 0L;
-        // Only this record reveals hidden damage, and a host that boots after a power cut is slow.
+        // Wait longer if the server hides damage: only the last record reveals it, and a host is slow while it boots
+        // after a power cut.
         var limit = traits.AtDamage == DamageResponse.SkipFile ? SilenceMax : TailTimeMax;
         await ScanAsync(since, tail: 1, Visit, limit, cancel, reader => Flush(reader, Visit));
         return last;
@@ -249,8 +251,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
 
         if (end <= latest) return LogCheck.Quiet;
         if (end is null && !IsDocker) throw CreateTimeout();
-        // The last line is cheap to get, but proves nothing: it can be the end of a long line, with its own timestamp.
-        // A server can search a large log for minutes, so there is no time limit once it has responded.
+        // Confirm by scanning, because the last record can be a piece of a long line that was already read. A server
+        // can search a large log for minutes, so there is no time limit if it has returned the last record.
         var limit = end is not null ? Timeout.InfiniteTimeSpan : isTruncated ? SearchTimeMax : SilenceMax;
         var found = 0L;
         var tail = end is not null && traits.ScansFromStart ? ShortTail : 0;
@@ -258,9 +260,11 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
             since, tail, line => (found = Math.Max(found, line.Timestamp)) > latest, limit, cancel);
         if (scan == ScanEnd.Silence) throw CreateTimeout();
         if (scan == ScanEnd.Error) throw new IOException("the engine cannot read the log");
-        // Damage can end the scan early. These Docker versions give all pieces of a line the same timestamp.
+        // Damage can end the scan early, so count the last record too. These Docker versions give all pieces of a line
+        // the same timestamp.
         if (traits.AtDamage == DamageResponse.SkipFile) found = Math.Max(found, end ?? 0);
-        // A slow engine also times out, but unlike a truncated log it still has the lines that were read.
+        // A timeout on the last line suggests truncation. But if the scan still finds the lines that were read, the
+        // engine is only slow.
         if (found <= latest) return end is null && found < latest ? LogCheck.TruncatedAndQuiet : LogCheck.Quiet;
         if (end is null) return LogCheck.TruncatedWithUnread;
         context.Logs.NoteLine(id, found);

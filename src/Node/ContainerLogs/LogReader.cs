@@ -24,7 +24,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     private readonly ContainerLines _lines = output.Lines;
     private readonly TimeProvider _time = context.Host.Time;
     private bool _isQuiet = true; // whether the last batch was small
-    private long _knownEnd; // only for MeasureBacklogAsync
+    private long _knownEnd; // the log's last timestamp, as MeasureBacklogAsync last found it
 
     /// <summary>The message that the last response had in place of a line, or "" if there was none.</summary>
     public string Error { get; private set; } = "";
@@ -34,8 +34,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     private TimeSpan Elapsed => _time.GetElapsedTime(0);
 
     /// <summary>Reads until the server ends the log.</summary>
-    /// <param name="tryAcceptGap">Called if the log does not have the position any more. False ends the read before its
-    /// first line.</param>
+    /// <param name="tryAcceptGap">Called if the log no longer has the read position. If it returns false, the read ends
+    /// without delivering a line.</param>
     /// <exception cref="IOException">The connection broke. The lines that had arrived were sent to the
     /// pipeline.</exception>
     public async Task<ReadOutcome> ReadAsync(
@@ -45,7 +45,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         progress.Backlog.FindEndAsync = () => MeasureBacklogAsync(probe, cancel);
         _machine.BeginRead();
         if (_lines.Place.IsClockSetBack(Now)) await VerifyAsync(probe, cancel);
-        // Damage comes from a power cut, after which Weir resumes from a stored position.
+        // Damage comes from a power cut, so look for it only on the first read from a stored position.
         var mayBeDamaged =
             traits.AtDamage == DamageResponse.SkipRecords && !_machine.HasOpened && _lines.Place.IsAtLine;
         var connection = mayBeDamaged ? await Search(probe).OpenAfterDamageAsync(hasEvidence: false, cancel) : null;
@@ -106,7 +106,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
                         break;
                 }
 
-                // The container can be removed at any moment, and the open connection is then the only copy.
+                // Close the old connection only once a new one is open. If the container is removed, it is the only
+                // access to the log.
                 if (replacement is null) continue;
                 connection.Dispose();
                 connection = replacement;
@@ -141,7 +142,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         if (_machine.Step == ReaderStep.Rewind) _lines.MoveTo(_lines.Place with { Resume = 0 });
         else if (_machine.Step == ReaderStep.Retreat) _lines.MoveTo(_lines.Place);
         else if (Error.Length == 0) Error = _lines.GetUnfinishedComplaint();
-        // The follower of a removed container fails to open the next file, which proves that there was one.
+        // An error after new lines suggests that the server failed to open the next file of a removed container. Record
+        // that an unread line exists.
         if (Error.Length > 0 && _lines.HasNew && traits.FileBytes > 0)
             context.Logs.NoteLine(progress.Id, _lines.Place.Latest + 1);
     }
@@ -155,7 +157,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         }
         catch (IOException)
         {
-            // While the log exists, the next connection can still bring the missing lines.
+            // If damage is evident and the log still exists, fail the read, so that the next connection can fetch the
+            // missing lines.
             if (hasEvidence && !await context.IsGoneAsync(progress.Id, progress.Name, cancel)) throw;
             Report(new LogGap(_lines.Place.Latest, Now, GapCause.Unverified));
         }
@@ -175,8 +178,9 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     private async Task<LogConnection?> FindReplacementAsync(LogProbe probe, CancellationToken cancel)
     {
         var isPolling = _machine.State == ReaderState.Polling;
-        progress.IsReplacing = true; // a deleted pod keeps its connection meanwhile
-        // After a restart or a rotation, a kubelet serves an empty file. Its first line is yet to be written.
+        progress.IsReplacing = true; // while this is set, the tail of a deleted pod keeps its connection
+        // After a restart or a rotation, a kubelet serves an empty file. Do not reopen it, because it has no first line
+        // to compare.
         var isEmpty = probe.Traits.Server == LogServer.Kubelet && await probe.IsEmptyAsync(cancel);
         var replacement = isEmpty ? null : await Search(probe).TryReopenAsync(isPolling, cancel);
         if (replacement is null && isPolling && _machine.Doubt == Doubt.None)
@@ -210,7 +214,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
 
     private async ValueTask SendBatchAsync(LogConnection connection, bool isReserved, CancellationToken cancel)
     {
-        // Each thread keeps a buffer of each size, so a quiet log starts with small ones.
+        // Use a small buffer for a quiet log, because the pool keeps a buffer of each used size for each thread.
         var readBytes = isReserved && !_isQuiet ? DockerLogReader.ReadBytes : SourceMemory.UnreservedReadBytes;
         var isDrained = false;
         IOException? broken = null;
@@ -247,7 +251,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
 
     private void Accept(int bytes, LogOpening opening)
     {
-        if (!CheckClock(out var now)) return; // lines before these may be missing
+        if (!CheckClock(out var now)) return; // discard the data: the clock was set back, so lines may be missing
         if (bytes == 0) _machine.NoteResponseEnded();
         else _lines.Advance(bytes, now + opening.ServerAhead + UnixNanoseconds.PerSecond);
     }
@@ -322,7 +326,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
 
     private bool CheckClock(out long now)
     {
-        var elapsed = Elapsed; // first, so that a delay between the two readings does not look like a step
+        var elapsed = Elapsed; // read first, so that a delay before the next line does not look like a clock jump
         now = Now;
         return _machine.CheckClock(now, elapsed);
     }
@@ -341,7 +345,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         context.Logs.NoteLine(progress.Id, sent.Latest);
         if (progress.IsPolling) return 0;
         var since = sent.Since(probe.Traits.IsTerminal, Now);
-        if (_knownEnd <= Now) since = Math.Max(since, _knownEnd - 1); // a server may scan all that follows
+        // Start late, because the server may scan from there.
+        if (_knownEnd <= Now) since = Math.Max(since, _knownEnd - 1);
         _knownEnd = await probe.FindEndAsync(since, cancel);
         context.Logs.NoteLine(progress.Id, _knownEnd);
         return _knownEnd;

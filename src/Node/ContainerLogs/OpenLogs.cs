@@ -24,7 +24,8 @@ internal sealed class OpenLogs
     private readonly string _lossReason;
     private readonly SourceGaps _gaps;
 
-    /// <param name="lossReason">Under which the ledger counts a loss.</param>
+    /// <param name="lossReason">The reason under which the ledger counts lines that were removed before they were
+    /// read.</param>
     public OpenLogs(IComponentHost host, ISourcePositions positions, string lossReason)
     {
         _host = host;
@@ -137,7 +138,7 @@ internal sealed class OpenLogs
         }
     }
 
-    /// <param name="End">The timestamp of the latest line that was seen before it was read, or 0 if there is
-    /// none.</param>
+    /// <param name="End">The timestamp of the latest line that a check found in the log while it was still unread, or 0
+    /// if there is none.</param>
     private sealed record OpenLog(string Name, long OpenedAt, long End);
 }

@@ -21,10 +21,11 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
     /// <summary>Key of the position which records that an optional engine has existed.</summary>
     public const string EngineSeenKey = "engine-seen";
 
-    /// <summary>The keys of container events begin with this.</summary>
+    /// <summary>The prefix of the position keys that are used for container events.</summary>
     public const string EventsKey = "events";
 
-    /// <summary>By then, discovery has usually reported the containers that still exist.</summary>
+    /// <summary>The delay of the first check. By then, discovery has usually reported the containers that still
+    /// exist.</summary>
     private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(30);
@@ -89,7 +90,8 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
         {
             if (_followed.Contains(id)) continue;
             var isGone = await context.IsGoneAsync(id, name, cancel);
-            // Weir can never read what it logs while it stops. Lines that it saw unread are still a loss.
+            // A removed container that ran Weir counts as read to its end, because Weir can never read its own shutdown
+            // messages. Lines that were known to be unread are still a loss.
             var wasWeir = isGone && await context.WasWeirAsync(name, cancel);
             if (_followed.Contains(id)) continue;
             if (isGone) await context.Logs.CloseGoneAsync(id, isReadToEnd: wasWeir, cancel);

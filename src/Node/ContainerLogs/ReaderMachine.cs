@@ -39,13 +39,13 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     private LogCheck _lastCheck;
     private long _position; // the latest timestamp read; 0 once this connection has reached it
     private long _usualPause; // a shorter gap after the position is no evidence of a loss
-    private long _provenUntil; // no jump to a line up to this timestamp is examined
-    private long _next; // the timestamp of the line in doubt
+    private long _provenUntil; // timestamp jumps up to this time are not checked for skipped lines
+    private long _next; // the timestamp of the line that was last passed to Examine
     private long _readAt;
-    private bool _isTruncated; // lasts across connections, until the next rotation or run
-    private bool _isKept; // no better connection was found
+    private bool _isTruncated; // stays set across connections, until a rotation or a container restart
+    private bool _isKept; // this connection was kept because no better one was found
     private bool _isFromStart; // nothing was read before this connection
-    private bool _wasDrained; // the log was drained before this read began
+    private bool _wasDrained; // the previous response had reached the end of the log
     private bool _hasProgress; // this read has brought a new line
     private TimeSpan _clockCheckedAt;
     private TimeSpan _silentSince;
@@ -86,19 +86,22 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     public void NoteOpened(LogOpening opening, LogTraits traits, ContainerPlace place, TimeSpan elapsed)
     {
         if (IsHealthy) State = FirstState;
-        // A power cut ends a run, and this process too.
+        // A power cut stops both the container and Weir, so suspect one only if both have restarted since the last line
+        // read.
         var mayFollowCut = !HasOpened && traits.PredatesReader && place.Latest < runs.Status.Started;
         _damage.Begin(opening, traits, mayFollowCut ? runs.Status.Started : 0);
         runs.NoteOpened(opening.RequestedAt);
         _isFromStart = place.Resume == 0;
         _opening = opening;
         _traits = traits;
-        // A follower skips at the end of a file. If only that file was deleted since, no line is missing.
+        // The server skips only at the end of a file. If just that file was deleted, no line is missing, so tolerate a
+        // normal pause.
         _usualPause = Doubt is Doubt.JumpInBurst or Doubt.JumpWhileBlocked ? _lag.WindowSpan : 0;
         _lag = new FollowerLag(traits);
         _lease = traits.DropsLinesAfterExit && !traits.IsFinite ? new RunLease(place.IsAtLine) : null;
         _position = place.IsAtLine ? place.Latest : 0;
-        // The line in doubt existed before the request, whatever the server's clock says.
+        // Do not examine the line that caused the reconnection again. It existed before this request, whatever the
+        // server's clock says.
         _provenUntil = Math.Max(opening.RequestedAt, Doubt == Doubt.None ? 0 : _next);
         _clockCheckedAt = elapsed;
         _isKept = false;
@@ -135,8 +138,8 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
     /// <summary>Checks whether the clock was set back. Call it before using received data, and periodically while the
     /// log is silent.</summary>
-    /// <returns>False if the clock was set back to before the connection's filter. Servers apply that to new lines
-    /// too, and silently leave them out.</returns>
+    /// <returns>False if the clock was set back to before the request's <c>since</c>. Servers apply that filter to new
+    /// lines too, and silently leave them out.</returns>
     public bool CheckClock(long now, TimeSpan elapsed)
     {
         var earliest = now - UnixNanoseconds.Of(elapsed - _clockCheckedAt);
@@ -169,7 +172,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         State = timestamp > _provenUntil && !_lag.IsBehind && !_isTruncated ? ReaderState.Following : FirstState;
     }
 
-    /// <summary>The pipeline has accepted a batch.</summary>
+    /// <summary>Records how long the reader waited for the pipeline to accept a batch.</summary>
     public void NoteSent(TimeSpan waited, long now) => _lag.NoteSent(waited, now + _opening.ServerAhead);
 
     /// <summary>Describes the gap at <see cref="ReaderStep.PassGap"/>.</summary>
@@ -255,7 +258,8 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         if (step == ReaderStep.SearchDamage) SetDoubt(Doubt.EndMissing);
         if (step == ReaderStep.Replace) Step = step;
         if (State == ReaderState.Failing) State = FirstState;
-        // An error may concern only the check. The next connection shows whether the log can be read.
+        // Only unread lines or a timeout mean a stall. Another error may affect just the check, as the next connection
+        // will show.
         if (step == ReaderStep.Abandon && _lastCheck is LogCheck.HasUnread or LogCheck.TimedOut)
             State = ReaderState.Stalled;
         _checkBegan = elapsed;
@@ -313,7 +317,8 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         if (damage != Doubt.None) return damage;
         if (_position > 0) return Doubt.PositionGone;
         if (next <= _provenUntil) return Doubt.None;
-        // A line from the future was written before the clock was set back.
+        // In a truncated log, a line written after the response began shows that streaming has resumed. A future
+        // timestamp does not count: it was written before the clock was set back.
         if (_isTruncated) return next > _opening.AnsweredAt && next <= _readAt ? Doubt.FollowerWoke : Doubt.None;
         if (_lag.IsJumpWhileBlocked(next)) return Doubt.JumpWhileBlocked;
         var maySkip = _lag.IsJumpInBurst(next) && (_lag.WasWaiting(next) || MayHaveMissedRotation);

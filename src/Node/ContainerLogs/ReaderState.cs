@@ -39,13 +39,13 @@ internal enum ReaderStep : byte
     /// <summary>Looks for damage, and changes to a connection that begins after it.</summary>
     SearchDamage,
 
-    /// <summary>Asks whether the container still runs.</summary>
+    /// <summary>Checks that the container is still running, to renew the <see cref="RunLease"/>.</summary>
     RenewLease,
 
     /// <summary>Reports a gap, because the log no longer has the last line that was read.</summary>
     PassGap,
 
-    /// <summary>Closes the connection, because the clock was set back. The next one has no filter.</summary>
+    /// <summary>Closes the connection, because the clock was set back. The next request is for the whole log.</summary>
     Rewind,
 
     /// <summary>Closes the connection, and drops the lines that follow a gap.</summary>
@@ -67,8 +67,8 @@ internal enum Doubt : byte
 
     JumpWhileBlocked,
 
-    /// <summary>The follower of a truncated log sends again, after a rotation. It has skipped the rest of its file.
-    /// </summary>
+    /// <summary>The stream of a truncated log has resumed after a rotation. The server has skipped the rest of the
+    /// truncated file.</summary>
     FollowerWoke,
 
     /// <summary>The <see cref="RunLease"/> has expired.</summary>
@@ -88,12 +88,14 @@ internal enum LogCheck : byte
 
     HasUnread,
 
-    /// <summary>The request for the last line hung, and the lines that were read are gone.</summary>
+    /// <summary>The log was truncated and has no unread lines: the request for the last line hung, and the lines that
+    /// were read are gone.</summary>
     TruncatedAndQuiet,
 
     TruncatedWithUnread,
 
-    /// <summary>The clock was set back too, so only a new connection can tell which lines are unread.</summary>
+    /// <summary>The log seems truncated and the clock was set back, so only a new connection can show which lines are
+    /// unread.</summary>
     TruncatedUnverified,
 
     Failed,

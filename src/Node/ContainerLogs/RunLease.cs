@@ -2,14 +2,15 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>How long Podman's follower can be trusted. From 250 ms after its container's exit, it drops lines at
-/// random. So the lines of a backlog count only if the container still ran shortly before they arrived.</summary>
+/// <summary>Tracks how long Podman's log stream can be trusted. From 250 ms after a container's exit, the stream drops
+/// lines at random. So the lines of a backlog are accepted only if the container was still running shortly before they
+/// arrived.</summary>
 /// <param name="isResumed">Whether the read resumes at a position. The server then searches the log first, which can
 /// take longer than 250 ms.</param>
 internal sealed class RunLease(bool isResumed)
 {
-    /// <summary>The lines per second from which the lease is checked. Fewer keep the follower busy for only about a
-    /// millisecond.</summary>
+    /// <summary>The rate, in lines per second, from which the lease is enforced. Podman sends fewer lines within about
+    /// a millisecond, so they are not at risk.</summary>
     private const int BacklogLinesMin = 100;
 
     private const long Duration = UnixNanoseconds.PerSecond / 4;

@@ -49,8 +49,8 @@ internal enum RunStep : byte
 /// the pod's status.</remarks>
 internal sealed class RunMachine
 {
-    private long _announced; // a start that was announced since the last read began
-    private long _awaited; // the start that triggered this read
+    private long _announced; // the time of a start event that arrived after the last read began, or 0
+    private long _awaited; // the time of the container start that triggered this read, or 0
     private long _coveredUntil; // the last response covered all runs started up to this time
     private RunStep _lastRead = RunStep.Inspect;
 
@@ -63,7 +63,8 @@ internal sealed class RunMachine
 
     public ReadOutcome Outcome { get; private set; }
 
-    /// <summary>When a run started that no response has covered; 0 if none is known.</summary>
+    /// <summary>The time of a container start that happened after the last log request, or 0 if none is
+    /// known.</summary>
     public long UnreadStart
     {
         get
@@ -123,7 +124,8 @@ internal sealed class RunMachine
     public void NoteRead(ReadOutcome outcome, LogTraits traits)
     {
         var mayLackEnd = Step == RunStep.Follow && traits.EndsEarly && outcome != ReadOutcome.Failed;
-        // Podman looks at the file every 250 ms, and stops without the rest when the file is gone.
+        // These responses do not prove that the log was read to its end. For example, Podman polls the file every 250
+        // ms, and stops early if it is gone.
         if (mayLackEnd || traits.DropsLinesAfterExit) State = RunState.Unread;
         Outcome = outcome;
         _lastRead = Step;

@@ -2,16 +2,19 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>Opens a log at a position. It asks Docker for increasingly long tails, so that the engine's work depends on
-/// the backlog and not on the size of the log.</summary>
+/// <summary>Opens a container's log at the read position. It requests more and more of the last lines (Docker's
+/// <c>tail</c> parameter) until they reach that position, so that the engine's work depends on the backlog and not on
+/// the size of the log.</summary>
 internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvider time)
 {
-    /// <summary>A tail that begins this long before the place has all unread lines of both streams.</summary>
+    /// <summary>10 ms. A response that starts this long before the read position has all unread lines of stdout and
+    /// stderr.</summary>
     private const long Overlap = UnixNanoseconds.PerSecond / 100;
 
     private const int DamageSearchesMax = 3;
 
-    /// <summary>In this time, Docker 20.10 deletes the decompressed copies of a closed response.</summary>
+    /// <summary>The time that Docker 20.10 needs after a response is closed to delete its decompressed copies of
+    /// rotated files.</summary>
     private static readonly TimeSpan CleanupTime = TimeSpan.FromMilliseconds(200);
 
     private readonly LogTraits _traits = probe.Traits;
@@ -48,7 +51,8 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
     {
         if (_traits.ScansFromStart && !isTruncated)
         {
-            // Sending a line costs the engine several times as much as skipping it.
+            // Move the since filter close to the read position, because sending a line costs the engine several times
+            // as much as skipping it.
             if (_traits.FiltersOnlyStart && _since > 0) _since = Math.Max(_since, place.Resume - Overlap);
             if (await SearchAsync(LogProbe.TailMin, cancel) is { } connection) return connection;
         }
@@ -57,7 +61,8 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
     }
 
     /// <summary>Opens the longest tail that has no damaged record.</summary>
-    /// <param name="hasEvidence">A response has failed, or has lacked the last line.</param>
+    /// <param name="hasEvidence">Whether there is a sign of damage: a response has failed, or lacked the log's last
+    /// line.</param>
     /// <returns>Null if there is no damage, or no line after it.</returns>
     /// <exception cref="IOException">The log cannot be read now.</exception>
     public async Task<LogConnection?> OpenAfterDamageAsync(bool hasEvidence, CancellationToken cancel)
@@ -76,7 +81,8 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
                 return skipping;
             }
 
-            // If the log has grown since the search, this tail would skip intact lines.
+            // Check that the response still reaches the read position. If the log has grown after the search, it would
+            // skip intact lines.
             var connection = await probe.TryPeekAsync(request, cancel);
             if (connection?.FirstTimestamp <= place.Resume) return connection;
             connection?.Dispose();
@@ -100,13 +106,14 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
             var isReached = first < place.Resume - Overlap || (first == earliest && first <= place.Resume);
             if (isReached || place.IsAfter(first, connection?.BeginsWithStderr == true)) return connection;
             connection?.Dispose();
-            // A busy log can grow by more than a short tail between two requests.
+            // Give up when a longer tail starts no earlier, except for short tails: a busy log can outgrow those
+            // between two requests.
             var isExhausted = connection is null || (first >= earliest && tail > LogProbe.TailMin);
             earliest = first;
             if (_traits.ConfusesCompressedFiles)
             {
                 await Task.Delay(CleanupTime, time, cancel);
-                // Without the filter, each request decompresses all files, so it is the last resort.
+                // As a last resort, retry without the since filter. Each such request decompresses all rotated files.
                 if (_since > 0 && isExhausted)
                 {
                     _since = 0;

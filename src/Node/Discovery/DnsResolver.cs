@@ -12,7 +12,8 @@ namespace Weir.Node.Discovery;
 /// <param name="random">Generates the query ids.</param>
 public sealed class DnsResolver(Func<ResolverSettings> settings, Random random, TimeProvider time)
 {
-    // Larger UDP responses would require EDNS. They are fetched over TCP instead.
+    // The size of the receive buffer. Weir does not use EDNS, so servers truncate large responses, which are then
+    // fetched over TCP.
     private const int DatagramBytesMax = 4096;
 
     /// <summary>Looks up the records of a name, using the search domains as the system's resolver does.</summary>

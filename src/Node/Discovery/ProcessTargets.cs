@@ -145,7 +145,7 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
     private static string ContainerOf(IReadOnlyDictionary<string, string> target)
     {
         if (target.GetValueOrDefault(ContainerLabel, "") is { Length: > 0 } own) return own;
-        // docker://ID, containerd://ID
+        // Strip the runtime's prefix from a value such as docker://ID or containerd://ID.
         if (target.GetValueOrDefault("__meta_kubernetes_pod_container_id", "") is { Length: > 0 } pod)
             return pod[(pod.LastIndexOf('/') + 1)..];
         return target.GetValueOrDefault("__meta_docker_container_id", "");

@@ -72,7 +72,8 @@ internal sealed class ClassifiedEvents(
         {
             while (classifier.TakeNext(isSilent) is { } one)
             {
-                // Podman rounds the filter. A much earlier event is new: the clock was set back.
+                // Skip the replayed events up to `since`. One that is far earlier than requested is new, because the
+                // clock was set back. The margin is doubled because Podman rounds the requested time.
                 isRepeated &= one.Message.TimeNano <= since && one.Message.TimeNano > since - 2 * LookBack;
                 if (!isRepeated) await take(one, cancel);
             }
@@ -87,7 +88,7 @@ internal sealed class ClassifiedEvents(
         }
         catch (IOException)
         {
-            return null; // the verdict then depends on the exit code alone
+            return null; // classify the exit without the container's settings
         }
     }
 }

@@ -27,7 +27,8 @@ public sealed record InspectedState(
     string? Status, bool Running, long Pid, string? StartedAt, string? FinishedAt, string? Error = null,
     bool OOMKilled = false, InspectedHealth? Health = null);
 
-/// <param name="Log">The last five results. Untyped, like <see cref="InspectedConfig.Healthcheck"/>.</param>
+/// <param name="Log">The last five health check results. They stay raw JSON, so that an unexpected value cannot fail
+/// the inspection.</param>
 public sealed record InspectedHealth(string? Status, JsonElement? Log = null);
 
 public sealed record InspectedHostConfig(
@@ -48,7 +49,8 @@ public sealed record InspectedLogConfig(string? Type, IDictionary<string, string
     internal bool Rotates =>
         Type == "json-file" ? Config?.ContainsKey("max-size") == true : Type is not (null or "journald" or "k8s-file");
 
-    /// <summary>Whether rotated files are compressed. Only json-file does not do that by default.</summary>
+    /// <summary>Whether rotated files are compressed. Compression is on by default, except with the json-file
+    /// driver.</summary>
     internal bool IsCompressed()
     {
         var option = Type is "json-file" or "local" ? "compress" : "cache-compress";

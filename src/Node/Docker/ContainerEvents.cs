@@ -21,7 +21,8 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
 
     private const int QueuedMax = 4096;
 
-    /// <summary>Events are never further out of order, so an earlier one means that the clock was set back.</summary>
+    /// <summary>The most by which events arrive out of order. An event that is earlier still means that the clock was
+    /// set back.</summary>
     private const long DisorderMax = UnixNanoseconds.PerSecond;
 
     /// <summary>How long an event waits for discovery to report its container.</summary>
@@ -32,7 +33,7 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
 
     public EventTargets Targets { get; } = new(context);
 
-    /// <summary>All events that the engine has sent are written.</summary>
+    /// <summary>Whether all events received from the engine have been processed.</summary>
     public bool IsIdle => _isIdle;
 
     private TimeProvider Time => context.Host.Time;
@@ -96,13 +97,14 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
             var batch = new LogBatch(one.Lines.Sum(line => line.Length), one.Lines.Length) { Checkpoint = checkpoint };
             foreach (var line in one.Lines) batch.Add(one.Time, labels, line, resume: one.Offset - 1);
             await inlet.SendAsync(batch, cancel);
-            await inlet.ReleaseAsync(ending: true, cancel); // no later line continues an event
+            // Flush stages such as multiline: an event has no continuation.
+            await inlet.ReleaseAsync(ending: true, cancel);
         }
     }
 
-    /// <summary>Podman reports every health check, where Docker reports changes. Neither has a line for "starting".
-    /// </summary>
-    /// <returns>Null unless the event is such a check with a result.</returns>
+    /// <summary>Returns the result of a Podman health check, <c>healthy</c> or <c>unhealthy</c>. Podman reports every
+    /// check, while Docker reports only changes.</summary>
+    /// <returns>Null for other events, and for the state <c>starting</c>.</returns>
     private static string? FindResult(Message message) =>
         message is { Action: "health_status", Actor.Attributes: { } attributes }
             && attributes.TryGetValue(EventReader.HealthAttribute, out var result)
@@ -122,7 +124,7 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
             _ => FindResult(message) is { } result ? $"event=health_status {container} health={result}" : null,
         };
         if (line is null) return [];
-        // Podman has no event "oom".
+        // Podman has no "oom" event, so derive that line from the oomKilled attribute of the exit.
         return message.Action == "die" && message.FindAttribute("oomKilled") == "true"
             ? [Encoding.UTF8.GetBytes($"event=oom {container}"), Encoding.UTF8.GetBytes(line)]
             : [Encoding.UTF8.GetBytes(line)];

@@ -22,8 +22,8 @@ internal sealed record TailContext(
     Func<IReadOnlyList<ILogsReceiver>> Receivers, DateTimeOffset WatchedSince, string OwnId,
     LegacyPositions? Legacy = null) : LogContext(Host, Positions, Receivers, OwnId)
 {
-    /// <summary>After the clock was set back, containers that ended this long before the start are still
-    /// read.</summary>
+    /// <summary>If the clock was set back, containers that stopped up to this long before the component started are
+    /// still read.</summary>
     private static readonly TimeSpan LookBack = TimeSpan.FromHours(1);
 
     private readonly long _startedAt = Host.Time.GetTimestamp();
@@ -82,8 +82,8 @@ internal sealed record TailContext(
     internal override async Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel) =>
         await Engine.InspectAsync(id, cancel) is null;
 
-    /// <summary>Whether the removed container was Weir's predecessor. Compose gives a new container the name of the one
-    /// that it replaces.</summary>
+    /// <summary>Whether the removed container ran an earlier instance of Weir, judged by having the name of Weir's own
+    /// container. Compose reuses the name when it replaces a container.</summary>
     internal override async Task<bool> WasWeirAsync(string name, CancellationToken cancel)
     {
         if (OwnId.Length == 0 || !IsMainProcess) return false;
@@ -223,7 +223,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
             catch (IOException fault)
             {
                 Runs.NoteFailed(IsBeingRemoved(fault));
-                // The log cannot be opened again, so the held lines will never be continued.
+                // The container is being removed, so no more lines will come. Release the lines that stages still hold.
                 if (IsBeingRemoved(fault)) await output.EndAsync(LogEnd.RunEnded, cancel);
                 await RetryAsync(fault, Retries.Delay(++failures), cancel);
             }
@@ -256,7 +256,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
     private async Task ReadAsync(LogReader reader, CancellationToken cancel)
     {
         _progress.State = "following";
-        OpenLog(); // record it first: the container may be removed before its log opens
+        OpenLog(); // record the log as open first, so that a removal before the request is reported
         var traits = Describe(_details!);
         Runs.NoteRead(await reader.ReadAsync(traits, AcceptGap, cancel), traits);
 
@@ -282,7 +282,8 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
         _progress.ClearProblem();
         if (Runs.TryAnswerStart()) return true;
         if (_finishing && !Runs.Status.IsRunning) return false;
-        // Docker calls a container running while it waits for its restart, which an event announces.
+        // Docker reports a container as running while it waits for a restart. Pause longer then, because the start
+        // event ends the pause.
         var pause = _details?.State?.Status == "restarting" ? RestartPause : RetryDelayMin;
         await _wake.WaitAsync(Runs.Status.IsRunning ? pause : LookInterval, context.Host.Time, cancel);
         Runs.TryAnswerStart();

@@ -52,7 +52,7 @@ public sealed class ContainerTargets
             [Meta + "container_network_mode"] = container.GetNetworkMode(),
         };
         AddSanitised(common, Meta + "container_label_", container.Labels);
-        // Not under Docker's prefix, which a labelmap rule may copy to the stream.
+        // This label avoids the __meta_docker_ prefix, so that a labelmap rule does not copy it to the stream.
         if (container.ID == OwnId) common["__meta_weir_own_container"] = "true";
 
         var targets = new List<IReadOnlyDictionary<string, string>>();

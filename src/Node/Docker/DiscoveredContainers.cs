@@ -71,7 +71,8 @@ public sealed class DiscoveredContainers
     /// <summary>Removes the targets that have expired.</summary>
     public void Expire(DateTimeOffset now) => Refresh(new HashSet<string>(), [], _ => [], now);
 
-    /// <summary>A stopped container has started. It is a target again, even if no listing finds it running.</summary>
+    /// <summary>Records that a stopped container has started. It becomes a target again, even if it exits before the
+    /// next listing.</summary>
     internal void NoteStarted(string id, DateTimeOffset now)
     {
         if (!_known.TryGetValue(id, out var known) || known.Until is null) return;

@@ -102,8 +102,8 @@ internal sealed class DiscoveryRun
         }
     }
 
-    /// <summary>A listing shows neither the ports of a stopped container nor that it has run again, so each one is
-    /// inspected.</summary>
+    /// <summary>Inspects stopped containers, because a listing shows neither their ports nor whether they have run
+    /// again.</summary>
     private async Task CheckStoppedAsync(CancellationToken cancel)
     {
         foreach (var id in _unchecked.Union(_containers.ListWithoutPorts()).ToList())
@@ -120,12 +120,12 @@ internal sealed class DiscoveryRun
             }
             catch (DockerException denied) when (denied.Status < HttpStatusCode.InternalServerError)
             {
-                // A proxy that allows only listings serves no logs either.
+                // Ignore the rejection. A proxy that allows only listings does not serve the container's log either.
             }
             catch (Exception failure) when (failure is IOException or OperationCanceledException)
             {
                 cancel.ThrowIfCancellationRequested();
-                // keep it as a target, and let its log reader check
+                // The state is unknown, so keep the container as a target and let its log reader check it.
                 _containers.NoteStarted(id, _host.Time.GetUtcNow());
             }
 
@@ -164,7 +164,7 @@ internal sealed class DiscoveryRun
     {
         var listed = await _engine.ListContainersAsync(all: true, filters, cancel);
         var networks = await ListNetworksAsync(cancel);
-        // Shared networks are looked up among all containers: a partial list may lack the owner.
+        // A container can share the network of another that the filters exclude, so list all containers in that case.
         var known = filters.Count > 0 && listed.Any(ContainerTargets.SharesNetwork)
             ? await _engine.ListContainersAsync(all: true, Unfiltered, cancel)
             : listed;
@@ -194,7 +194,8 @@ internal sealed class DiscoveryRun
     {
         _targetLog.NoteFound(_containers.Targets.Select(TargetLog.GetName));
         if (ReferenceEquals(_exported, _containers.Targets)) return;
-        if (_exported is null && _listFault is not null) return; // an unknown list is not an empty one
+        // No listing has succeeded, so do not export an empty list.
+        if (_exported is null && _listFault is not null) return;
         _exported = _containers.Targets;
         _host.Export(new DockerDiscoveryExports(_exported));
         _host.NoteListed();

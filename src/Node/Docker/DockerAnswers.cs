@@ -26,7 +26,8 @@ internal static class DockerAnswers
     public static string GetAddress(this EndpointSettings network) =>
         network.IPAddress is { Length: > 0 } address ? address : network.GlobalIPv6Address ?? "";
 
-    /// <summary>A time with a zone offset is parsed as local time.</summary>
+    /// <summary>Converts a parsed time to UTC. The JSON parser returns local time if the text has a zone
+    /// offset.</summary>
     public static DateTimeOffset ToMoment(this DateTime time) => new(time.ToUniversalTime());
 
     /// <returns>The year 1 if the container has never run.</returns>
@@ -44,7 +45,7 @@ internal static class DockerAnswers
     /// fail.</returns>
     public static string GetStartError(this ContainerDetails? container)
     {
-        const string Suffix = ": unknown"; // containerd's class of the error
+        const string Suffix = ": unknown"; // containerd appends this error class
         var error = (container?.State?.Error ?? "").Split("unable to start container process: ")[^1];
         return error.EndsWith(Suffix, StringComparison.Ordinal) ? error[..^Suffix.Length] : error;
     }

@@ -24,7 +24,7 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
     /// existed.</summary>
     internal OptionalEngine? Optional { get; init; }
 
-    /// <summary>The engine is optional, and this host has never had it.</summary>
+    /// <summary>Whether the engine is optional and its socket has never existed on this host.</summary>
     internal bool LacksEngine =>
         _arguments.Current is { Optional: true } options && Optional?.IsAbsent(options.Host) == true;
 

@@ -57,8 +57,8 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     /// <summary>The kind of engine, as detected from its last response that was not a stream.</summary>
     internal EngineKind Kind => _kind;
 
-    /// <summary>The client for followed logs. Its connections are paced, so events and other requests never share them.
-    /// This object disposes of it.</summary>
+    /// <summary>The client for log requests with <c>follow</c>. Reads on its connections are delayed to batch data, so
+    /// other requests do not share them. This object disposes of it.</summary>
     private HttpClient? Following { get; init; }
 
     /// <summary>Creates a client for the engine at <paramref name="host"/>.</summary>
@@ -69,7 +69,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     {
         var at = DockerHost.Parse(host, secure: options.Tls is not null);
         var following = CreateClient(at, options, time, ReadTick.For(time));
-        following.DefaultRequestHeaders.ConnectionClose = true; // so the end of a log also ends a pause
+        following.DefaultRequestHeaders.ConnectionClose = true; // closing interrupts a delayed read when a log ends
         return new DockerEngine(CreateClient(at, options, time, tick: null), time) { Following = following };
     }
 
@@ -219,7 +219,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
             _kind = Identify(answer);
             return JsonSerializer.Deserialize(await answer.Content.ReadAsStreamAsync(either.Token), type)!;
         }
-        // A time can be out of range, and the client may have been disposed.
+        // Besides invalid JSON, this covers a timestamp that is out of range and a client that was disposed.
         catch (Exception odd) when (odd is JsonException or ArgumentException or InvalidOperationException)
         {
             throw new DockerException($"GET /{path}: invalid response: {odd.Message}", cause: odd);

@@ -33,7 +33,8 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
     /// <summary>Opens the unix socket, whatever host and port the request names.</summary>
     /// <exception cref="IOException">The socket cannot be opened. For a known cause, the message includes the
     /// remedy.</exception>
-    /// <param name="tick">Paces the connection; null if it is not paced.</param>
+    /// <param name="tick">The timer that delays reads on this connection to batch them, or null to read without
+    /// delay.</param>
     internal async ValueTask<Stream> OpenSocketAsync(ReadTick? tick, CancellationToken cancel)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

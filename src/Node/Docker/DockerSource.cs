@@ -34,7 +34,7 @@ public sealed class DockerSource(
     /// configuring it.</summary>
     internal Func<bool> IsDefault { get; init; } = () => false;
 
-    /// <summary>The engine is optional, and this host has never had it.</summary>
+    /// <summary>Whether the engine is optional and its socket has never existed on this host.</summary>
     internal bool LacksEngine =>
         _arguments.Current?.Options is { Optional: true } options && _optional.IsAbsent(options.Host);
 

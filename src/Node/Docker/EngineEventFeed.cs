@@ -36,7 +36,7 @@ internal sealed class EngineEventFeed(
     {
         return new((opened, cancel) => engine.FollowEventsAsync(opened + ChangeAll, TakeAsync, cancel), report, time);
 
-        // If the queue is full, the reader already has so many changes that it lists all containers.
+        // A failed write is harmless: a full queue has so many changes that its reader lists all containers anyway.
         void ChangeAll() => changed.TryWrite(new ContainerChange(All, ""));
 
         ValueTask TakeAsync(Message change, CancellationToken cancel)

@@ -15,7 +15,8 @@ namespace Weir.Node.Docker;
 [JsonSerializable(typeof(EngineInfo))]
 internal sealed partial class EngineJson : JsonSerializerContext
 {
-    /// <summary>Lists have Unix seconds, and other responses have RFC 3339.</summary>
+    /// <summary>Reads a time as Unix seconds, which container lists use, or as RFC 3339, which other responses
+    /// use.</summary>
     private sealed class TimeConverter : JsonConverter<DateTime>
     {
         public override DateTime Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>

@@ -56,7 +56,7 @@ internal sealed class EngineTransport(HttpClient http)
         catch (Exception odd) when (odd is HttpRequestException or JsonException or InvalidOperationException
             or KeyNotFoundException)
         {
-            return null; // the status says enough
+            return null; // the caller reports the HTTP status instead
         }
     }
 }

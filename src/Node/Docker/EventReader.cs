@@ -46,7 +46,7 @@ internal static class EventReader
         using (document)
         {
             change = document.Deserialize(EngineJson.Default.Message);
-            // Docker's model has no such field.
+            // Podman's HealthStatus field is missing from Docker.DotNet's model, so copy it to the attributes.
             if (change?.Actor?.Attributes is { } attributes
                 && document.RootElement.TryGetProperty("HealthStatus", out var health)
                 && health.ValueKind == JsonValueKind.String) attributes[HealthAttribute] = health.GetString()!;

@@ -9,7 +9,7 @@ internal enum ExitVerdict : byte
     /// <summary>The event is not an exit.</summary>
     None,
 
-    /// <summary>Somebody stopped, restarted, interrupted or removed it.</summary>
+    /// <summary>The container was stopped, restarted, interrupted or removed on request.</summary>
     Intended,
 
     Finished,
@@ -21,10 +21,10 @@ internal enum ExitVerdict : byte
 
 internal sealed record ClassifiedEvent(Message Message, ExitVerdict Verdict)
 {
-    /// <summary>A crash that cannot be the late result of a requested stop.</summary>
+    /// <summary>Whether this is a crash that cannot be the late result of a requested stop.</summary>
     public bool IsCertainCrash { get; init; }
 
-    /// <summary>Known only for a crash.</summary>
+    /// <summary>Whether the container has a restart policy. False if its settings were not inspected.</summary>
     public bool HasRestartPolicy { get; init; }
 }
 
@@ -34,8 +34,8 @@ internal sealed record ClassifiedEvent(Message Message, ExitVerdict Verdict)
 /// container's next event.</remarks>
 internal sealed class ExitClassifier
 {
-    /// <summary>An exit within this time after a signal from the engine was requested. A longer grace period ends
-    /// with another signal.</summary>
+    /// <summary>An exit within this time after the engine sent a signal counts as intended. A longer grace period is
+    /// covered too, because it ends with another signal.</summary>
     public static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(1);
 
     /// <summary>How long an unclassified exit waits for the container's next event.</summary>
@@ -75,7 +75,7 @@ internal sealed class ExitClassifier
     /// <summary>Whether <see cref="Add"/> needs the container's settings with this event.</summary>
     public bool NeedsSettings(Message message) => message.Action switch
     {
-        "start" => IsOfPodman(message), // a container that was removed cannot be inspected after its exit
+        "start" => IsOfPodman(message), // inspect now, because the container may be removed at its exit
         "die" => NeedsSettings(message, _runs.GetValueOrDefault(message.GetContainerId()) ?? new Run()),
         _ => false,
     };
@@ -103,7 +103,8 @@ internal sealed class ExitClassifier
         if (next.Verdict is null && !isSilent && _entries.Count < EntriesMax) return null;
         _entries.Dequeue();
         var verdict = next.Verdict ?? ClassifyAlone(next.Message);
-        // Podman 4.3 has no event for a stop, and a program may answer SIGTERM with any exit code.
+        // With Podman, only an OOM kill is a certain crash: version 4.3 has no stop event, and a program may exit with
+        // any code after SIGTERM.
         var isCrash = verdict == ExitVerdict.OutOfMemory
             || (verdict == ExitVerdict.Crashed && !IsOfPodman(next.Message));
         return new ClassifiedEvent(next.Message, verdict)
@@ -127,10 +128,10 @@ internal sealed class ExitClassifier
             case "start":
                 run.StartedAt = run.NotedAt;
                 break;
-            case "kill" when message.FindAttribute("signal") != "1": // SIGHUP asks for a reload
-            case "stop" or "restart" when IsOfPodman(message): // Docker can send these after the next start
+            case "kill" when message.FindAttribute("signal") != "1": // ignore SIGHUP, which requests a reload
+            case "stop" or "restart" when IsOfPodman(message): // not for Docker, which can send them too late
                 run.SignalledAt = run.NotedAt;
-                // SIGUSR1 and SIGUSR2 usually make a server reopen its logs.
+                // SIGUSR1 (10) and SIGUSR2 (12) are not stop requests. They usually make a server reopen its logs.
                 run.IsStopRequested |= message.FindAttribute("signal") is not ("10" or "12");
                 break;
             case "oom":
@@ -149,7 +150,7 @@ internal sealed class ExitClassifier
         var isSuccess = code is "0" or "";
         if (exit.FindAttribute("oomKilled") == "true" || (!isSuccess && IsWithin(exit, run.OomAt, OomWithin)))
             return ExitVerdict.OutOfMemory;
-        // Swarm itself stops a task that is unhealthy, and starts another one.
+        // Swarm stops and replaces an unhealthy task, so count that exit as a crash although it follows a signal.
         if (run.IsUnhealthy && exit.FindAttribute("com.docker.swarm.service.name") is not null)
             return ExitVerdict.Crashed;
         if (IsWithin(exit, run.SignalledAt, StopWithin) || code is HungUp or Interrupted or Terminated)

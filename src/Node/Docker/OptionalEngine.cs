@@ -21,7 +21,8 @@ internal sealed class OptionalEngine(IComponentHost host, ISourcePositions posit
     /// <summary>Whether the socket is missing, and has never existed.</summary>
     public bool IsAbsent(string address) => IsMissing(address) && positions.Find(_seen) is null;
 
-    /// <summary>False for a network address, and for a socket in a folder that Weir may not enter.</summary>
+    /// <summary>Whether the engine's Unix socket does not exist. False for a network address, and for a socket in a
+    /// folder that Weir may not enter.</summary>
     public static bool IsMissing(string address)
     {
         var socket = DockerHost.Parse(address, secure: false).SocketPath;

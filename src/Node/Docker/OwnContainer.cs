@@ -70,7 +70,7 @@ public static class OwnContainer
     {
         foreach (var line in mountInfo.Split('\n'))
         {
-            // id, parent, device, root within its file system, mount point, …
+            // The fields are: mount id, parent id, device, root within the file system, mount point, …
             var fields = line.Split(' ');
             if (fields.Length < 5 || fields[4] is not ("/etc/hostname" or "/etc/hosts" or "/etc/resolv.conf")) continue;
             var at = fields[3].LastIndexOf(ContainersFolder, StringComparison.Ordinal);

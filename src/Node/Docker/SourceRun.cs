@@ -17,7 +17,7 @@ internal sealed class SourceRun(
     /// <summary>The capacity of the event queue. A full queue blocks the event stream.</summary>
     private const int ChangesMax = 1024;
 
-    /// <summary>After this long, Docker no longer counts a run as part of a crash loop.</summary>
+    /// <summary>A container that has run for this long is no longer in a crash loop, by Docker's rule.</summary>
     private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(10);
 
     private readonly Channel<ContainerChange> _changes = Channel.CreateBounded<ContainerChange>(ChangesMax);
@@ -166,7 +166,7 @@ internal sealed class SourceRun(
 
             tail.Stop();
             context.Logs.Close(tail.Actor.Id);
-            // The configuration has dropped it, so its events are not wanted either.
+            // A stable container can only have been dropped by the configuration, so stop collecting its events too.
             if (details is { State.Status: "running" }
                 && context.Host.Time.GetUtcNow() - details.GetStartedAt() > StableAfter)
                 _events?.Targets.Set(tail.Actor.Id, null);
@@ -208,7 +208,7 @@ internal sealed class SourceRun(
         }
         catch (IOException failure)
         {
-            // The streams report all other failures that matter.
+            // Report only a timeout here. The event and log streams report the other failures.
             _pingError = failure.InnerException is TimeoutException ? failure : null;
             if (_pingError is not null) Look();
             ReportHealth();
@@ -234,7 +234,7 @@ internal sealed class SourceRun(
             return;
         }
 
-        // The event of a short run can arrive after its log was read.
+        // Ignore a start event that arrives after the log of that short run was already read.
         if (_gone.TryGetValue(id, out var runs) && runs.Covers(time)) return;
         _gone.Remove(id);
         if (_starts.Count >= ChangesMax) _starts.Remove(_starts.MinBy(start => start.Value).Key);

@@ -9,11 +9,12 @@ namespace Weir.Node.Docker;
 /// <param name="Name">The container's name without the leading slash.</param>
 public sealed record TailTarget(string Id, string Name, TailLabels Labels)
 {
-    /// <summary>Null if events are off, or the rules drop the container.</summary>
+    /// <summary>The labels of the container's event lines. Null if events are off, or the relabel rules drop the
+    /// container.</summary>
     internal LabelSet? EventLabels { get; init; }
 
-    /// <summary>Finds the labels with the help of <see cref="InspectedTargets"/>. Null if the target is complete.
-    /// </summary>
+    /// <summary>Computes the labels from an inspection of the container, for a target that lacks its address and ports.
+    /// Null for other targets.</summary>
     internal Func<ContainerDetails, TailLabels>? Complete { get; init; }
 }
 
@@ -48,8 +49,8 @@ public static class TailTargets
 
     private static string GetId(IReadOnlyDictionary<string, string> target) => target.GetValueOrDefault(IdLabel, "");
 
-    /// <summary>A container has a target for each port. As in Alloy, the one with the least fingerprint counts, unless
-    /// the rules drop it and keep another.</summary>
+    /// <summary>Chooses one of a container's targets, of which there is one for each port. As in Alloy, the lowest
+    /// fingerprint wins, unless the relabel rules drop that target and keep another.</summary>
     private static TailTarget Choose(
         IEnumerable<IReadOnlyDictionary<string, string>> targets, DockerSourceOptions options, LabelSets sets)
     {
@@ -63,7 +64,7 @@ public static class TailTargets
         var id = GetId(target);
         var name = target.TryGetValue(NameLabel, out var given) ? given.TrimStart('/') : id;
         var both = new TailLabels(LabelsOf("stdout"), LabelsOf("stderr"));
-        // Events belong to neither stream, unless the rules keep nothing else.
+        // Relabel events with an empty stream name. If the rules drop that, use the labels of stdout or stderr.
         var events = options.Events && (both.Stdout ?? both.Stderr) is { } either
             ? sets.With(LabelsOf("") ?? either, "weir_event", "container") : null;
         return new TailTarget(id, name, both)

@@ -5,8 +5,8 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Features;
 
 /// <summary>The commands, components and admin routes that one source folder adds to Weir.</summary>
-/// <remarks>Its components and <see cref="CreateRoutes"/> come from one instance, which may hold what they share.
-/// </remarks>
+/// <remarks>One instance creates both the components and the routes of a feature, so it can hold their shared
+/// state.</remarks>
 internal abstract class Feature
 {
     public virtual IEnumerable<Command> CreateCommands() => [];

@@ -10,8 +10,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Hosting;
 
-/// <summary>Decides where the admin endpoint listens and who may use it. Both depend on the program that the node
-/// replaces.</summary>
+/// <summary>Decides where the admin endpoint listens and who may use it. Both depend on whether the node replaces
+/// Promtail or Alloy.</summary>
 /// <param name="early">The configuration as it was at the start; null for the built-in one.</param>
 internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? early, IProcessLog log)
 {
@@ -53,12 +53,12 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         };
     }
 
-    /// <summary>Finds the listen address in a Promtail file. For a bare port, Promtail listens on every address. This
-    /// node does so only when it runs in Promtail's place, because its API can do more.</summary>
+    /// <summary>Finds the listen address in a Promtail file. For a bare port, Promtail listens on every address. Weir
+    /// does so only when it replaces Promtail, because its API allows more operations.</summary>
     private IPEndPoint? FindPromtailEndpoint()
     {
         var isInItsPlace = settings.Dialect == Dialect.Promtail;
-        // Promtail needed no port with its server disabled, so a port in use must not prevent the start.
+        // Promtail needs no port if its server is disabled, so use any free port if the default one is taken.
         if (isInItsPlace && early?.ListenAddress is "" && !CanBind(ListenEndpoint.Default))
             return new IPEndPoint(IPAddress.Loopback, 0);
         if ((early?.ListenAddress ?? (isInItsPlace ? NodeSettings.PromtailPort : "")) is not { Length: > 0 } text)
@@ -75,9 +75,9 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         return endpoint;
     }
 
-    /// <summary>Files that were ported from Promtail keep its <c>server</c> block, and their Compose files publish the
-    /// port. The block is not Alloy's, so it must not prevent the start if the port is in use on another address.
-    /// </summary>
+    /// <summary>Returns 0.0.0.0:12345 if an Alloy-syntax file has kept Promtail's <c>server</c> block, because the
+    /// Compose file usually publishes that port. Returns null if the port is in use, so that the block cannot prevent
+    /// the start.</summary>
     private IPEndPoint? FindServerBlockEndpoint()
     {
         if (settings.Dialect != Dialect.Alloy || early is not { OpensDefaultPort: true }) return null;

@@ -21,7 +21,7 @@ internal static class ClusterStartCommands
     private const string ServiceConfiguration = "/etc/weir/config.alloy";
     private const string ServiceEnvironment = "/etc/weir/environment";
 
-    /// <summary>The writer that has printed the token may still be starting.</summary>
+    /// <summary>How long joining is retried, because the writer that printed the token may still be starting.</summary>
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
@@ -55,7 +55,8 @@ internal static class ClusterStartCommands
         }, adoptService);
     }
 
-    /// <param name="prepare">Runs as the user who invoked the command, before switching to the service's user.</param>
+    /// <param name="prepare">Returns the function that enrols the node, and whether it becomes a writer. It runs as the
+    /// invoking user, before the switch to the service's user.</param>
     private static Command Complete(
         Command command, Func<ParseResult, (Enrol, bool IsWriter)> prepare, AdoptService? adoptService)
     {
@@ -194,7 +195,7 @@ internal static class ClusterStartCommands
                 + "run `weir cluster leave` first");
         }
 
-        // This writer's key may have leaked, so it must rejoin with a new one.
+        // Reject a writer that missed a key rotation. Its old key may have leaked, so it must leave and join again.
         if (member.IsWriter && TokenMismatch.CompareKeys(member, token) > 0)
             throw new EnrolmentException("this writer missed a key rotation; run `weir cluster leave --force` first");
         if (token.IsForWriters && member.Change(settings.Fleet.ApplyTo)) _ = WriterAddress.Of(member.Stored);
@@ -219,7 +220,8 @@ internal static class ClusterStartCommands
             }
             catch (EnrolmentException failure) when (isRepeated && failure.Refusal?.Reason != Refusals.Revoked.Reason)
             {
-                // A container repeats its join command at each start, also with an expired token or without writers.
+                // Keep the existing enrolment. A container repeats its join command at each start, even if the token
+                // has expired or the writers are unreachable.
                 return member.Stored.Directory?.Endpoints ?? [];
             }
             catch (EnrolmentException away) when (away.MayPass && time.GetElapsedTime(began) < JoinWithin)

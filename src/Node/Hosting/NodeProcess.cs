@@ -142,7 +142,8 @@ internal sealed class NodeProcess(
         await using var actors = new NodeActors(log, _time);
         MemoryRelease.EndPhase();
         var events = new NodeEvents(log, _metrics) { Supervision = actors };
-        // The admin server stops after the node, because its embedded store may be a destination.
+        // Create the store and the admin server first, so that they stop after the node, which may still push to the
+        // store.
         using var store = settings.ServesStore || settings.Retention is not null
             ? new LogStore(Path.Combine(settings.StoragePath, "store.db"), _labels, settings.StoreBytesMax) : null;
         var listener = new AdminListener(settings, early, log);
@@ -246,7 +247,7 @@ internal sealed class NodeProcess(
 
         log.Write(LogSeverity.Info, Part, "stopping: closing the sources and flushing to the spool");
         _unready = "the node is stopping";
-        await LeaveAsync(node.Fleet, configuration); // other nodes take over its work meanwhile
+        await LeaveAsync(node.Fleet, configuration);
         return 0;
 
         void Reload(PosixSignalContext signal)
@@ -277,7 +278,8 @@ internal sealed class NodeProcess(
     {
         await fleet.LeaveAsync();
 
-        // A managed or served configuration falls back to the last good one.
+        // Check a local file for errors that would prevent the next start. Other configurations fall back to the last
+        // good one.
         var hasOwnFile = settings.Configuration is not null && managed is null && remote is null;
         if (fleet is HostFleet host && hasOwnFile) host.StartError = await configuration.FindStartErrorAsync();
     }

@@ -32,7 +32,7 @@ internal sealed class StartAnnouncements(
             new LogField("version", NodeVersion.Text));
         if (access.IsShut) log.Write(LogSeverity.Warn, Part, access.ShutAdvice);
         if (settings.Configuration is not null || settings.Managed.Managed == true) return;
-        // Kestrel rejects the header "Host: [::]".
+        // Print a loopback address instead, because Kestrel rejects the header "Host: [::]".
         if (address.Host == "[::]") address = new UriBuilder(address) { Host = "127.0.0.1" }.Uri;
         var token = access.NeedsToken ? $" -H \"Authorization: Bearer ${AdminToken.Variable}\"" : "";
         Console.WriteLine($"""

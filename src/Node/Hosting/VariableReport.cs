@@ -9,7 +9,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Hosting;
 
 /// <summary>Reports the unused environment variables of a running node in its log and status. Thread-safe.</summary>
-/// <param name="start">The facts that no reload changes.</param>
+/// <param name="start">The node's role and the other facts that are fixed at its start.</param>
 /// <param name="address">Where the node listens.</param>
 internal sealed class VariableReport(VariableContext start, ConfigurationState state, Func<Uri> address)
 {

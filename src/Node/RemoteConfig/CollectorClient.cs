@@ -20,7 +20,8 @@ internal sealed class CollectorException(FaultKind kind, string server, string e
 /// POST.</summary>
 internal sealed class CollectorClient(TimeProvider time) : IDisposable
 {
-    /// <summary>Set by a <c>weir serve-config</c> that looks for a host's file under both forms of its name.</summary>
+    /// <summary>The response header with which <c>weir serve-config</c> announces that it looks up a host's file by
+    /// both its full and its short name.</summary>
     public const string HostNamesHeader = "X-Weir-Host-Names";
 
     private const string MediaType = "application/proto";

@@ -50,7 +50,8 @@ internal sealed class OlderServer(CollectorClient client)
             return;
         }
 
-        // Weir limits the rate of this route, which a fleet can exceed when it starts.
+        // Fail the poll if the first listing is rate-limited, as when a whole fleet starts. Otherwise the node could
+        // get the wrong file.
         if (answer.Status == HttpStatusCode.TooManyRequests && _files is null)
             throw new CollectorException(RolloutFaults.ServerFails, CollectorClient.Shown(options), "returned 429");
         if (answer.Status is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError) return;

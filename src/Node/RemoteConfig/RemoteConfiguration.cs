@@ -38,7 +38,7 @@ internal sealed class RemoteConfiguration(
     private readonly string _before = path + ".before";
     private string _tag = "";
     private string _refused = "";
-    private bool _isNew = File.Exists(path + ".before"); // left if a node was killed before Settle
+    private bool _isNew = File.Exists(path + ".before"); // the backup outlives a crash before Settle
 
     /// <summary>Why the newest file failed the signature check, or null if it is trusted.</summary>
     public string? Distrust { get; private set; }
@@ -113,7 +113,7 @@ internal sealed class RemoteConfiguration(
     /// <summary>Polls the server, and calls <paramref name="load"/> after each change, until cancelled.</summary>
     public async Task FollowAsync(Func<CancellationToken, Task> load, CancellationToken cancel)
     {
-        if (Distrust is not null) await load(cancel); // the reload reports the rejection
+        if (Distrust is not null) await load(cancel); // report a bad signature found at the start
         while (true)
         {
             await Task.Delay(server.Interval, time, cancel);

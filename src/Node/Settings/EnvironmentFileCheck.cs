@@ -10,12 +10,12 @@ internal static class EnvironmentFileCheck
 
     private const string Code = "environment-file";
 
-    /// <summary>For a finding about a variable, which has no line.</summary>
+    /// <summary>The placeholder location of a finding about a variable, which has no line number.</summary>
     public static SourcePlace Place { get; } = new(new SourceFile("environment", "") { IsSecret = true }, 0, 0);
 
     public static IEnumerable<Diagnostic> Examine(string path, string text)
     {
-        // Findings get only the line breaks, because the file holds secrets.
+        // Give the findings a blank copy of the file with the same line numbers, because the file holds secrets.
         var lines = new SourceFile(path, new string('\n', text.AsSpan().Count('\n'))) { IsSecret = true };
         return UnitText.FindSuspectLines(text)
             .Select(line => Describe(line, new SourcePlace(lines, line.Number - 1, 0)) with { Code = Code });

@@ -21,7 +21,8 @@ namespace Weir.Node.Settings;
 /// <summary>The options of <c>weir run</c>.</summary>
 internal sealed class RunFlags
 {
-    /// <summary>Set by <see cref="ForeignCommandLine"/>.</summary>
+    /// <summary>The hidden flag that says whether this is an Alloy or a Promtail command line.
+    /// <see cref="ForeignCommandLine"/> adds it.</summary>
     public const string DialectName = "--dialect";
 
     private readonly Option<Dialect> _dialect = new(DialectName)
@@ -214,7 +215,8 @@ internal sealed class RunFlags
 
         var (storage, alloy) = _storage.Value(parsed, dialect);
         if (!TryReadServer(parsed, path, out var server, out problem)) return false;
-        // Promtail's default storage depends on its file, which is not fetched yet, so the copy then goes to "weir".
+        // Run a local copy of a remote configuration. Promtail's default storage depends on that file, so use the
+        // folder "weir" in that case.
         if (server is not null) path = Path.Combine(storage.Length > 0 ? storage : "weir", StorageFolder.CopyOfRemote);
         var cluster = _cluster.Value(parsed).Over(ClusterOverrides.Of(Environment.GetEnvironmentVariable));
         if (!_cluster.TryReadFleet(parsed, cluster.NodeName, out var fleet, out problem)
@@ -228,7 +230,7 @@ internal sealed class RunFlags
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             Overrides = [.. ListOverrides(parsed)],
             PathPrefix = parsed.GetValue(_pathPrefix) ?? "", GivenHostNameForm = ReadHostNameForm(parsed),
-            // Scrapers of Alloy and Promtail had no token. All other data still requires one.
+            // In place of Alloy or Promtail, /metrics needs no token, because existing scrapers have none.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,
         };
         return true;

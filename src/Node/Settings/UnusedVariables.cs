@@ -62,7 +62,7 @@ internal sealed class UnusedVariables
     {
         if (configuration?.Variables is null) return false;
 
-        // A template reads its variables only when a line or an alert passes.
+        // Also search the text for template calls, because a template reads its variables only when it runs.
         string[] calls = [$"env \"{name}\"", $"env \\\"{name}\\\"", $"env `{name}`"];
         return configuration.Variables.Contains(name) || configuration.Sources.Any(
             source => calls.Any(call => source.Text.Contains(call, StringComparison.Ordinal)));

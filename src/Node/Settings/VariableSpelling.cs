@@ -9,10 +9,11 @@ internal static partial class VariableSpelling
 {
     private const int TyposMax = 2;
 
-    /// <summary>Any name that continues like this after the prefix is meant for Weir.</summary>
+    /// <summary>A variable whose name continues with one of these after <c>WEIR_</c> is assumed to be meant for
+    /// Weir.</summary>
     private static readonly string[] Families = ["LOKI_", "NOTIF", "CLUSTER_", "TOKEN_", "OPT"];
 
-    // The prefix is left out, because it would make all short names similar.
+    // The known variable names without WEIR_, because that prefix would make all short names look similar.
     private static readonly string[] Known =
         [.. WeirVariables.All.Select(variable => variable.Name[WeirVariables.Prefix.Length..])];
 
@@ -37,12 +38,14 @@ internal static partial class VariableSpelling
         Suggestion.Distance(name, meant) <= TyposMax || PlainName().IsMatch(name);
 
     private static string? FindInFamily(string name, string family) =>
-        Array.Find(Known, known => name == $"{family}_{known}" && known.Contains('_')) // CLUSTER_NODE_NAME
+        // CLUSTER_NODE_NAME means NODE_NAME
+        Array.Find(Known, known => name == $"{family}_{known}" && known.Contains('_'))
         ?? Known.Where(known => known.StartsWith(family, StringComparison.Ordinal))
             .OrderBy(known => Suggestion.Distance(name, known))
             .ThenByDescending(known => known.AsSpan().CommonPrefixLength(name)).First();
 
-    // The kubelet adds these for each Service of the namespace, such as one that is named weir-loki.
+    // Matches the variables that the kubelet sets for each Service, such as WEIR_LOKI_SERVICE_HOST for one named
+    // weir-loki.
     [GeneratedRegex(
         @"^\w+_(SERVICE_(HOST|PORT\w*)=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)")]
     private static partial Regex ServiceLink();

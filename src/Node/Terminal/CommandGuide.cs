@@ -3,7 +3,8 @@ namespace Weir.Node.Terminal;
 /// <summary>The groups and examples that help shows. A command without an entry is listed in the last group.</summary>
 internal static class CommandGuide
 {
-    /// <summary>A command belongs to the group that has its examples, and is listed in their order.</summary>
+    /// <summary>The command groups of the help text, with their examples. A command is listed in the group that has its
+    /// examples, in their order.</summary>
     public static readonly (string Title, string[] Examples)[] Groups =
     [
         ("Run a node",

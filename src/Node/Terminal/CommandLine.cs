@@ -52,7 +52,7 @@ internal static class CommandLine
         var of = parsed.CommandResult;
         var isGroup = of.Command.Arguments.Count == 0 && of.Command.Subcommands.Count > 0;
         var commands = of.Command.Subcommands.Select(one => one.Name).ToList();
-        // The options after a mistyped command belong to the command that was meant.
+        // Report a mistyped command before unknown options, because those belong to the command that was meant.
         if (isGroup && parsed.UnmatchedTokens is [var word, ..] && !word.StartsWith('-'))
         {
             var problem = $"{PathOf(of)} has no command {word}";

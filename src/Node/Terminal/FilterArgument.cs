@@ -74,7 +74,7 @@ internal sealed class FilterArgument : Argument<string[]>
             inverts = false;
         }
 
-        // As in grep, the option may also follow its term.
+        // As in grep, -v may also follow its term.
         if (inverts && terms.Count == 0) throw new LogQlException("", 0, "-v needs a term to exclude");
         if (inverts) terms[^1] = Invert(terms[^1]);
         return terms;

@@ -16,7 +16,7 @@ internal static class LogToolFlags
                 $"--limit {(value is not null && value.All(char.IsAsciiDigit) ? value : "100")}",
             "--level" or "--priority" => $"the filter 'level>={value ?? "error"}'",
             "--host" when options.Contains("--node") => $"--node {value ?? "NAME"}",
-            // Lines need not have these labels, but they always have a service.
+            // Suggest service=, because lines need not have a container or unit label, but always have a service.
             "--container" or "--unit" => "the filter service=NAME, with a name from `weir services`",
             "--service" or "--namespace" or "--pod" or "--host" or "--job" =>
                 $"the filter {flag[2..]}={value ?? "NAME"}",

@@ -8,8 +8,8 @@ namespace Weir.Node.Terminal;
 /// EPIPE, so a command that follows lines would otherwise run forever.</summary>
 internal static partial class OutputPipe
 {
-    /// <summary><c>docker exec</c> neither signals a command nor closes its output when the client exits. It only
-    /// closes the input, which the shell function of the Compose guide keeps open until then.</summary>
+    /// <summary>The variable that ends a command when its standard input closes. That is the only sign that a <c>docker
+    /// exec</c> client has exited, and the Compose guide's shell function keeps the input open until then.</summary>
     private const string EndsWithInputVariable = WeirVariables.ExitOnStdinClose;
 
     private const int StandardInput = 0, StandardOutput = 1;

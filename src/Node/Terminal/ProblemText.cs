@@ -54,7 +54,8 @@ internal static class ProblemText
         PrintRemedy(problem.RemedySteps, screen);
     }
 
-    /// <summary>A terminal gets a line for each step. A pipe gets one line, so that grep finds all of it.</summary>
+    /// <summary>Prints a remedy. A terminal gets a line for each step, and a pipe gets a single line, so that grep
+    /// finds all of it.</summary>
     public static void PrintRemedy(IReadOnlyList<string> steps, Screen screen)
     {
         if (screen.Width is null) steps = [string.Join(RemedySyntax.Separator, steps)];
@@ -76,7 +77,7 @@ internal static class ProblemText
     /// <param name="mayOverflow">Whether a command that is longer than a line stays unbroken too.</param>
     public static IEnumerable<string> Wrap(string text, int? width, bool mayOverflow = false)
     {
-        // An indent can use up the whole width of a narrow terminal.
+        // Keep at least one column, because an indent can use up the whole width of a narrow terminal.
         var most = Math.Max(width ?? int.MaxValue, 1);
         while (text.Length > most)
         {

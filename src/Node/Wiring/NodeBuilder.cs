@@ -84,7 +84,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
             Path.GetDirectoryName(Spool.Directory)!, Store, Copy is not null, time.GetUtcNow(), IsFirstRun);
         await using var copy = OpenCopy(gaps);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
-        spool.ReleasePositions(); // the committer has them now, and those that it forgets must be freed
+        spool.ReleasePositions(); // free the spool's copy of the positions: the committer has its own now
         var links = fleet.Attach(delivery);
         delivery.History = await AuditFiles.OpenHistoryAsync(Spool.Directory, spool, links, Log, time);
         delivery.Shortfalls = AuditFiles.OpenShortfalls(Spool.Directory, Log);
@@ -92,7 +92,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var maintenance =
             Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, Log, time);
 
-        // This list breaks a cycle: the cluster reports the components to others, and they query the cluster.
+        // Status sources are added later, to break a cycle: the cluster reports components, which use the cluster.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         if (links.Broker is null) shown.Add(BrokerWiring.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part()).Select(FitRemedies)];

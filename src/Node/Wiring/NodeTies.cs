@@ -24,7 +24,7 @@ internal sealed record NodeTies
 
     public LogFileSystem FileSystem { get; init; } = new();
 
-    /// <summary>Null: the node does not check its host.</summary>
+    /// <summary>The machine that the host checks inspect. Null if the node runs no host checks.</summary>
     public HostMachine? Machine { get; init; }
 
     /// <summary>Ends the run, as SIGTERM does.</summary>
@@ -45,10 +45,10 @@ internal sealed record NodeTies
     /// <summary>Divides the work of clustered components among nodes. If null, this node does all of it.</summary>
     public IWorkSharing? Sharing { get; init; }
 
-    /// <summary>Returns null in a trial, and until the node is built.</summary>
+    /// <summary>Returns the alert service. It returns null in a test run, and until the node is built.</summary>
     public Func<AlertService?> GetAlerts { get; init; } = () => null;
 
-    /// <summary>Returns null on a node without a store.</summary>
+    /// <summary>Measures the embedded store. It returns null on a node without one.</summary>
     public Func<StoreUsage?> MeasureStore { get; init; } = () => null;
 
     /// <summary>The facts that the node reports to a configuration server.</summary>

@@ -157,7 +157,7 @@ internal static class DoctorCommand
     private static IEnumerable<Problem> FindInConfiguration(string node, ConfigurationAnswer configuration)
     {
         foreach (var finding in configuration.Findings) yield return CreateProblem(node, finding);
-        if (!configuration.IsValid) yield break; // a reload would be rejected
+        if (!configuration.IsValid) yield break; // a reload would be rejected, so do not suggest one for changed files
         foreach (var file in configuration.Files.Where(file => file.IsChanged))
         {
             yield return Problem.Create(

@@ -10,12 +10,12 @@ namespace Weir.Node.Checking.Doctor;
 /// <summary>Determines the role of a node for the checks of its configuration.</summary>
 internal sealed class FleetRoles(NodeSettings settings, ConfigurationState state)
 {
-    // Read at the start: a running node keeps its role, whatever happens to the file.
+    // The membership file is read once, because a running node keeps its role even if the file changes.
     private readonly bool _isWriter = !settings.IsHost && Membership.Read(settings.StoragePath) is { IsWriter: true };
 
     /// <summary>Finds the role of this machine's node without asking it.</summary>
-    /// <param name="service">The settings of the systemd service, or null to look in the usual storage folders. In that
-    /// case, only the host role is detected.</param>
+    /// <param name="service">The settings of the systemd service. If null, the usual storage folders are searched, and
+    /// only the host role is detected.</param>
     /// <returns>Null if the role is unknown.</returns>
     public static FleetRole? FindLocal(NodeSettings? service)
     {

@@ -9,8 +9,8 @@ internal sealed class OfflineInspection(IHostInspection local) : IHostInspection
 
     public string? JournalProblem(string folder) => null;
 
-    /// <summary>Uses the local environment, because the warning about an unset variable tells the user which values
-    /// were not checked.</summary>
+    /// <summary>Checks this process's environment, so that a warning tells the user which variables are unset and
+    /// therefore not checked.</summary>
     public bool HasVariable(string name) => local.HasVariable(name);
 
     public bool HasCollector(string name) => local.HasCollector(name);

@@ -36,7 +36,8 @@ internal static class ValidateCommand
         path.AddTo(command, isRequired: adoptService is null);
         stability.AddTo(command);
         format.AddTo(command);
-        new IdleFlags("--log.level", "--server.http.ui-path-prefix").AddTo(command); // as in `promtail -check-syntax`
+        // Accept and ignore these flags, because a `promtail -check-syntax` command line may have them.
+        new IdleFlags("--log.level", "--server.http.ui-path-prefix").AddTo(command);
         command.SetAction(async (parsed, cancel) =>
         {
             var streams = parsed.InvocationConfiguration;

@@ -16,7 +16,7 @@ internal static class VariableFindings
     /// <summary>Finds the values of the notification variables that a node would report as invalid.</summary>
     public static IEnumerable<Diagnostic> CheckReceiver(Func<string, string?> environment)
     {
-        // AlertingTrial checks the topics.
+        // Hide WEIR_NOTIFY_ON here, because AlertingTrial.CheckTopics reports its mistakes.
         var settings = new AlertSettings(null, name => name == NotifyOn.Variable ? null : environment(name), null);
         return settings.Faults.Select(fault =>
             new Diagnostic(DiagnosticSeverity.Warning, Place, fault.Cause, fault.Remedy) { Code = "alerting" });
@@ -28,7 +28,7 @@ internal static class VariableFindings
     /// missing here.</param>
     public static IEnumerable<Diagnostic> List(ReadConfiguration read, ServiceSettings? service, bool isOffline)
     {
-        // An invalid configuration has not read all of its variables.
+        // An invalid configuration has not read all of its variables, so they would wrongly be reported as unused.
         if (read.Plans is null) return [];
         var block = read.Plans.FirstOrDefault(plan => plan.Name == AlertingOptions.BlockName);
         var alerting = block is null ? new AlertingOptions() : block.Preview() as AlertingOptions;

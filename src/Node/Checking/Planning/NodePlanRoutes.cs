@@ -33,7 +33,7 @@ internal sealed class NodePlanRoutes(
     {
         routes.MapGet(Route, async context =>
         {
-            // On a full disk, the node's own file can still be planned.
+            // A failure to store the key, as on a full disk, is ignored. Planning the node's own file needs no key.
             await _key.StoreAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await AdminServer.JsonAsync(context, new NodePlanSetup(
                 _key.Folder, Directory.Exists(settings.Configuration) && Membership.Read(_key.Folder) is null));

@@ -74,18 +74,18 @@ internal static class PlanCommand
         }
         catch (AdminRefusalException)
         {
-            return false; // the apply is rejected for the same reason, and explains it
+            return false; // the caller's request to apply the revision fails too, and prints the reason
         }
 
         foreach (var (_, message, hosts) in report.Warnings.Where(one => one.Code != PlanWarning.NoHost))
             ConfigCommand.Warn(client, hosts.Count == 0 ? message : $"{message} ({PlanPrinter.Join(hosts)})");
-        // Further lines of an error quote the file, which may contain a secret.
+        // Print only the first line of each error, because further lines quote the file, which may contain a secret.
         foreach (var hosts in report.Hosts.Where(host => host.Reason.Length > 0)
             .GroupBy(host => host.Reason.Split('\n')[0], host => host.Name))
             ConfigCommand.Warn(client, $"the plan failed on {PlanPrinter.Join([.. hosts])}: {hosts.Key}");
 
-        // If no host that gets a file can read its path, the path is a typo. If only some cannot, those hosts reject
-        // the revision themselves.
+        // If a source's path is unreadable on all hosts that get a file, it is probably a typo, so the review objects.
+        // If only some hosts cannot read it, they reject the revision themselves.
         var unreadable = report.Warnings.Where(one => one.Code == PlanWarning.UnreadableSource)
             .SelectMany(one => one.Hosts).ToHashSet();
         return report.Warnings.Any(one => one.Code is PlanWarning.StopsDelivery or PlanWarning.TenantHeld)
@@ -123,7 +123,7 @@ internal static class PlanCommand
         }
         catch (AdminRefusalException) when (isFolder)
         {
-            return null; // an operator token does not open the node's own routes
+            return null; // an operator token is not valid for the node's own routes, so plan for the fleet
         }
     }
 

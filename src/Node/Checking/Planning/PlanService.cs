@@ -32,7 +32,7 @@ internal sealed class PlanService(
 
     private HostPlan? Start(PlanConfiguration wanted)
     {
-        // This check precedes parsing, because loading a configuration already reads modules and variables.
+        // Check the opt-in and signature before parsing, because loading a configuration reads modules and variables.
         if (findRejection(wanted.Text) is { } rejection) return new() { Errors = [$"{wanted.File}: {rejection}"] };
         if (_plans.Count >= KeptMax && !_plans.Remove(_plans.FirstOrDefault(plan => plan.Value.IsCompleted).Key))
             return HostPlan.Busy;

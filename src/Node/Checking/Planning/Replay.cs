@@ -21,8 +21,8 @@ internal sealed record ReplayedLine(
 
 /// <summary>The result of one pipeline on a sample.</summary>
 /// <param name="Output">The entries that would be sent, by the index of the sampled line.</param>
-/// <param name="Held">Lines that arrived while a stage was assembling a multiline record.</param>
-/// <param name="Partial">Multiline records that the start or end of the sample may have cut.</param>
+/// <param name="Held">The indexes of the lines that arrived while a stage was assembling a multiline record.</param>
+/// <param name="Partial">The indexes of the multiline records that the start or end of the sample may have cut.</param>
 /// <param name="Drops">The number of lines that each rule dropped.</param>
 internal sealed record Replay(
     ILookup<int, ReplayedLine> Output, IReadOnlySet<int> Held, IReadOnlySet<int> Partial,

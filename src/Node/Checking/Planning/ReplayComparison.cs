@@ -45,7 +45,8 @@ internal sealed class ReplayComparison(
                 if (old[0].IsError) service.DroppedErrors += weight;
                 service.DroppedBy.UnionWith(_stricterRules[line.Input].DefaultIfEmpty("the change to its source"));
             }
-            // The running pipeline may redact a whole record, but miss the part of it that was sampled.
+            // Show no example of a record that the sample has cut, because the running pipeline may redact a whole
+            // record but miss a part of it.
             if (!before.Partial.Contains(index) && !old.SequenceEqual(next)) AddExample(service, old, next, disclosure);
         }
     }
@@ -85,7 +86,8 @@ internal sealed class ReplayComparison(
 
     private IEnumerable<string> ListDisclosed(int first, int last)
     {
-        // Labels of targets come from the configuration. Other sources take theirs from the line's sender.
+        // A target's labels come from the configuration, so they may be shown. Other sources get labels from the
+        // sender.
         foreach (var reader in lines[first].After.Where(reader => SourceInputs.HasTargets(reader.Source)))
             yield return reader.Labels.ToString();
         for (var index = first; index <= last; index++)

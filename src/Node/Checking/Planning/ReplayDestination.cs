@@ -17,7 +17,7 @@ internal sealed class ReplayDestination(IComponentHost host, WriteOptions option
     private readonly TenantChoice _choice = new(options.TenantLabel, options.TenantId);
     private readonly string _tenants = string.Join(", ", options.Endpoints.Select(one => one.TenantId).Distinct());
 
-    // Only host and port: the rest of a URL may contain credentials.
+    // The name includes only the host and port of each URL, because the rest may contain credentials.
     private readonly string _name = options.Endpoints.Count == 0 ? host.Id
         : $"{host.Id} ({string.Join(", ", options.Endpoints.Select(one => HttpAddress.Parse(one.Url).Authority))})";
 

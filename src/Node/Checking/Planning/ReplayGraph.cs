@@ -48,7 +48,8 @@ internal sealed class ReplayGraph : IAsyncDisposable
         _graph = new Graph(Make, new LabelSets(), _events, time);
     }
 
-    /// <summary>A component has no options if it depends on something that would have to run.</summary>
+    /// <summary>The components of the graph. One that depends on a component that does not run in a replay has null
+    /// options.</summary>
     public IReadOnlyList<ComponentState> Components => _graph.Components;
 
     /// <summary>The entries that the replay has sent to the destinations.</summary>
@@ -139,7 +140,8 @@ internal sealed class ReplayGraph : IAsyncDisposable
         return new FanOut(() => receivers);
     }
 
-    /// <summary>Stages preserve <see cref="Entry.Resume"/>, so it links each output to its input.</summary>
+    /// <summary>Creates a batch of one line. Its index is stored in <see cref="Entry.Resume"/>, which stages preserve,
+    /// so that each output can be traced to its input.</summary>
     private static LogBatch CreateBatch(SampledLine line, LabelSet labels, int index)
     {
         var batch = new LogBatch(line.Text.Length + line.Metadata.Length + 1, entries: 1);
@@ -171,7 +173,8 @@ internal sealed class ReplayGraph : IAsyncDisposable
     /// <returns>Null if the component would have to run to have exports.</returns>
     private object? FindExports(string name, IComponentHost host, object options)
     {
-        // These export only data. Reusing a running receiver would deliver the replayed lines.
+        // Reuse the exports of running components that export only data. A running receiver would deliver the replayed
+        // lines.
         var isReusable = name.Split('.')[0] is "discovery" or "local" or "remote" or "import" or "remotecfg";
         if (isReusable && _running.FirstOrDefault(one => OptionEquality.AreEqual(one.Options, options)) is { } same)
             return same.Exports;

@@ -30,7 +30,7 @@ internal static class SourceAccess
     {
         if (FileFacts.TryRead(path, out var facts, out var error))
         {
-            // Opening a pipe or a device would have side effects.
+            // Try to open regular files only, because opening a pipe or a device would have side effects.
             if (facts.Kind == FileKind.Regular) NativeFile.TryOpen(path, out error)?.Dispose();
             else error = facts.Kind == FileKind.Directory ? LibC.ErrorIsDirectory : 0;
         }

@@ -68,7 +68,8 @@ internal sealed class SourceChanges
             _plan.Warn(PlanWarning.NoLongerRead, $"The source {source.Id} would be removed.");
     }
 
-    /// <summary>Pairs each line with its readers, and leaves out the lines for which they are unknown.</summary>
+    /// <summary>Pairs each sampled line with the sources that read it now and in the candidate. Lines for which those
+    /// are unknown are left out.</summary>
     public IEnumerable<PlannedLine> Assign(SampledInput input)
     {
         var (id, key) = input.Source;
@@ -130,7 +131,8 @@ internal sealed class SourceChanges
         };
     }
 
-    /// <summary>The source with the same id, or else a new one that reads the same journal, topic or port.</summary>
+    /// <summary>Finds the candidate's source with the same id, or else a new one that reads the same journal, topic or
+    /// port.</summary>
     private ComponentState? FindSuccessor(ComponentState source) => _after.GetValueOrDefault(source.Id)
         ?? (SourceInputs.HasTargets(source) || source.Options is null ? null : _after.Values.FirstOrDefault(one =>
             one.Name == source.Name && !_before.ContainsKey(one.Id) && one.Options is not null

@@ -36,7 +36,8 @@ internal static class SourceInputs
             _ => [],
         };
 
-    /// <summary>The inputs that a position can belong to. Both streams of a container share one position.</summary>
+    /// <summary>Returns the inputs that a position's key can refer to: a file, or a container's stdout and stderr,
+    /// which share one position.</summary>
     public static string[] FindByPosition(string key) =>
         FileKeys.TryParse(key, out var path, out _, out _) ? [path] : [key, key + Stderr];
 

@@ -9,8 +9,9 @@ using Weir.Routing.Pipeline.Relabeling;
 namespace Weir.Node.Checking.Planning;
 
 /// <summary>The <c>labels</c> and <c>relabel_rules</c> of a source without targets, such as a journal.</summary>
-/// <remarks>The source has discarded its hidden fields before a line is sampled. A field can be recovered only if a
-/// running rule copies it to a label. Rules that read other hidden fields must be unchanged.</remarks>
+/// <remarks>Hidden fields (labels that begin with <c>__</c>) are discarded before a line is sampled, and can be
+/// recovered only if a running rule copies them to a label. A prediction therefore requires that the rules which read
+/// other hidden fields are unchanged.</remarks>
 internal sealed class SourceLabeling
 {
     private const string Job = "job";

@@ -17,8 +17,8 @@ namespace Weir.Node.Checking.Trials;
 /// validation fails.</summary>
 internal static class AlertingTrial
 {
-    /// <summary>Stands for a URL from a variable or another component, which can be unknown here. It is valid for every
-    /// type of receiver, and nothing is sent to it.</summary>
+    /// <summary>A placeholder for a receiver URL that comes from a variable or another component, and may be unknown
+    /// during validation. It is valid for every type of receiver, and nothing is sent to it.</summary>
     private static readonly Secret UnknownUrl = new("https://ntfy.sh/unknown");
 
     /// <param name="isOffline">Whether the file is for another machine. Secrets are missing then, so receivers may be
@@ -72,7 +72,8 @@ internal static class AlertingTrial
     private static bool HasUnknownValues(ReadConfiguration read, ComponentPlan plan) =>
         plan.References.Count > 0 || read.Findings.Any(finding => finding.Code == UnsetVariableCheck.Code);
 
-    /// <summary>Points to the name of the rule, receiver or file if the block has it as a literal.</summary>
+    /// <summary>Converts a fault to a diagnostic. It points to the name of the rule, receiver or file if that is a
+    /// literal in the configuration, and otherwise to the block.</summary>
     private static Diagnostic Describe(Fault fault, SourcePlace block)
     {
         var at = fault.Subject.Length == 0 ? -1

@@ -26,12 +26,14 @@ internal static class ComponentTrial
     public static Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel) =>
         RunAsync(read, scratch: null, cancel);
 
-    /// <param name="scratch">Null outside a running node.</param>
+    /// <param name="scratch">The fallback if the system's temporary folder is unusable. Null outside a running
+    /// node.</param>
     public static async Task<ReadConfiguration> RunAsync(
         ReadConfiguration read, ScratchFolder? scratch, CancellationToken cancel)
     {
         read = AlertingTrial.Run(await TenantsFileTrial.RunAsync(read, cancel));
-        // Arguments that use an unset variable are empty here, but may have a value where the configuration runs.
+        // Skip the trial if a variable is unset: arguments that use it are empty here, but may have a value where the
+        // configuration runs.
         if (read.Plans is null || read.Findings.Any(finding => finding.Code == UnsetVariable)) return read;
         var errors = await FindErrorsAsync(read.Plan, scratch, cancel);
         if (TlsProblem(read.Plans) is { } problem) errors = [.. errors, problem];

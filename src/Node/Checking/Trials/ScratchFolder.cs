@@ -20,7 +20,7 @@ internal sealed class ScratchFolder(string spoolPath)
         }
         catch (Exception kept) when (kept is IOException or UnauthorizedAccessException)
         {
-            // New trials use other names, so the leftovers only take space.
+            // Ignore the failure. Later checks use new folder names, so the leftovers only take up space.
         }
     }
 }

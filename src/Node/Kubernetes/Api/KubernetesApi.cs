@@ -36,7 +36,8 @@ internal sealed class KubernetesException(string message, HttpStatusCode status 
 }
 
 /// <summary>A client of the Kubernetes API that lists and watches objects, and reads container logs.</summary>
-/// <param name="tick">Paces followed logs. The default is the tick of <paramref name="time"/>.</param>
+/// <param name="tick">The timer that delays reads of followed logs to batch them. The default is the shared one for
+/// <paramref name="time"/>.</param>
 /// <param name="http">A client to use instead of those that <paramref name="server"/> describes. This object disposes
 /// of it.</param>
 internal sealed class KubernetesApi(
@@ -56,7 +57,8 @@ internal sealed class KubernetesApi(
 
     private readonly HttpClient _http = http ?? HttpClients.Create(server.Http, time, pings: true);
 
-    // Followed logs have their own connections: with HTTP/2, a pause would also delay watches and other requests.
+    // Followed logs use a separate client, because their reads are delayed. On a shared HTTP/2 connection, that would
+    // also delay watches and other requests.
     private readonly HttpClient _following =
         http ?? HttpClients.Create(server.Http, time, pings: true, tick ?? ReadTick.For(time));
 
@@ -115,7 +117,7 @@ internal sealed class KubernetesApi(
     {
         var asked = $"{path}?watch=true&allowWatchBookmarks=true&timeoutSeconds={(int)longest.TotalSeconds}"
             + $"&resourceVersion={Uri.EscapeDataString(version)}{query}";
-        var silenceMax = AnswerTimeout; // for the headers
+        var silenceMax = AnswerTimeout; // the timeout for the response headers
         using var silent = new CancellationTokenSource(silenceMax, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
         using var answer = await InTimeAsync(OpenAsync(_http, asked, either.Token));
@@ -125,7 +127,7 @@ internal sealed class KubernetesApi(
         while (await InTimeAsync(LineAsync(reader, path, either.Token)) is { } line)
         {
             if (line.Length > EventCharactersMax) throw Unusable(path, "an event is too long");
-            silent.CancelAfter(Timeout.InfiniteTimeSpan); // the caller may have to wait for its pipeline
+            silent.CancelAfter(Timeout.InfiniteTimeSpan); // the caller's processing time is not silence
             yield return ChangeOf<T>(line, path);
             silent.CancelAfter(silenceMax);
         }
@@ -215,7 +217,7 @@ internal sealed class KubernetesApi(
         try
         {
             var about = await FindAsync<JsonObject>("version", CancellationToken.None);
-            // For example v1.28.9-eks-036c24b.
+            // Parse major and minor from a value such as v1.28.9-eks-036c24b.
             return $"{about?["gitVersion"]}".TrimStart('v').Split('.') is [var major, var minor, ..]
                 && Version.TryParse($"{major}.{minor}", out var version) ? version : null;
         }

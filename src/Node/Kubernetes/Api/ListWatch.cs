@@ -19,7 +19,8 @@ internal abstract class ListWatch<T>(KubernetesApi api, string path, string quer
 
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
 
-    // Only an open watch ends a failure, because a server can allow every list and reject every watch.
+    // Cleared when a watch opens, not when a list succeeds, because a server can allow every list and reject every
+    // watch.
     private bool _isFailing;
     private long _failedAt;
 

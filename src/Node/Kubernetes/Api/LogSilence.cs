@@ -8,7 +8,7 @@ namespace Weir.Node.Kubernetes.Api;
 /// container is reconnected less and less often.</remarks>
 internal sealed class LogSilence(TimeProvider time)
 {
-    /// <summary>A silence is suspect when it is this many times as long as the pauses before it.</summary>
+    /// <summary>A log is reconnected when its silence is this many times as long as its earlier pauses.</summary>
     private const int Factor = 3;
 
     /// <summary>The factor by which the remembered longest pause decays with each shorter pause.</summary>
@@ -28,7 +28,8 @@ internal sealed class LogSilence(TimeProvider time)
     private long? _sendingSince;
     private bool _hasEnded;
 
-    /// <summary>How long a read may wait from now on.</summary>
+    /// <summary>The current timeout of a read. It grows with the log's usual pauses and with the present
+    /// silence.</summary>
     public TimeSpan Limit
     {
         get
@@ -59,7 +60,7 @@ internal sealed class LogSilence(TimeProvider time)
         lock (_gate)
         {
             var now = time.GetTimestamp();
-            _heardAt += now - (_sendingSince ?? now); // that wait does not count as silence
+            _heardAt += now - (_sendingSince ?? now); // time blocked by the pipeline is not silence
             _sendingSince = isSending ? now : null;
             RestartTimer();
         }

@@ -15,14 +15,14 @@ namespace Weir.Node.Kubernetes.Attributes;
 internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
     : Component<KubernetesAttributesOptions>(host), ITelemetryReceiver
 {
-    private const int ResourcesField = 1; // in an export request
-    private const int ResourceField = 1; // in ResourceLogs, ResourceMetrics and ResourceSpans
-    private const int AttributesField = 1; // in a Resource
+    private const int ResourcesField = 1; // field number in an OTLP export request
+    private const int ResourceField = 1; // field number in ResourceLogs, ResourceMetrics and ResourceSpans
+    private const int AttributesField = 1; // field number in a Resource
 
     private readonly RunningArguments<KubernetesAttributesOptions> _arguments = new();
     private readonly TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterMetadata _known = ClusterMetadata.None;
-    private Task? _ready; // set before the receiver is exported
+    private Task? _ready; // the initial wait for metadata; set before the receiver is exported
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
 
@@ -55,7 +55,7 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
     {
         var changed = new Signal();
         var watch = new MetadataWatch(api, options, changed.Set, Time);
-        var known = ClusterMetadata.None; // the snapshot for these options
+        var known = ClusterMetadata.None; // starts empty, so entries from earlier options are not reused
         return KubernetesLoop.FollowAsync(changed, Read, Time, cancel, watch.RunAsync);
 
         void Read()
@@ -78,7 +78,7 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
         }
         catch (TimeoutException)
         {
-            // Telemetry without metadata is better than none. The component's health shows the cause.
+            // Forward telemetry without metadata rather than block it. The component's health shows the cause.
         }
     }
 

@@ -8,7 +8,7 @@ namespace Weir.Node.Kubernetes.Attributes;
 /// owners.</summary>
 internal sealed class MetadataRules
 {
-    private const string ClusterNamespace = "kube-system"; // its UID serves as the cluster's UID
+    private const string ClusterNamespace = "kube-system"; // this namespace's UID serves as the cluster's UID
 
     private static readonly ExtractFieldOptions OtelAnnotations =
         new() { KeyPattern = @"resource\.opentelemetry\.io/(.+)", AttributeName = "$1" };
@@ -125,8 +125,8 @@ internal sealed class MetadataRules
         private string NameOf(string key)
         {
             if (options.AttributeName.Length > 0) return options.AttributeName;
-            // Pod, namespace and node use the plural names that predate the semantic convention, which uses the
-            // singular.
+            // Pods, namespaces and nodes use the older plural form (k8s.pod.labels.KEY). Other kinds use the singular
+            // of the semantic conventions.
             var ending = options.From <= MetadataOwner.Node ? "s" : "";
             return new StringBuilder("k8s.").Append(options.From.ToString().ToLowerInvariant())
                 .Append(isLabel ? ".label" : ".annotation").Append(ending).Append('.').Append(key).ToString();

@@ -50,7 +50,7 @@ public enum FilterOperation : byte
     [Spelling("equals")] Equal,
     [Spelling("not-equals")] NotEqual,
 
-    /// <summary>Only for labels, like <see cref="DoesNotExist"/>.</summary>
+    /// <summary>Matches if the label is present. Like <see cref="DoesNotExist"/>, it is not valid for fields.</summary>
     Exists,
     [Spelling("does-not-exist")] DoesNotExist,
 }

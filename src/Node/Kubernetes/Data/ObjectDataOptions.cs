@@ -43,7 +43,7 @@ public abstract record ObjectDataOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        // Both values become segments of a URL path.
+        // Reject values that are invalid as segments of a URL path.
         foreach (var (argument, value) in new[] { ("namespace", Namespace), ("name", Name) })
             if (value is "" or "." or "..") problems.Add(argument, $"\"{value}\" is not a valid Kubernetes name");
     }

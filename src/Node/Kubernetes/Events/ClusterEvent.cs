@@ -19,7 +19,7 @@ internal sealed record ClusterEvent(
 
     public long Version => VersionOf(Metadata?.ResourceVersion);
 
-    /// <summary>When it last happened, in Unix nanoseconds.</summary>
+    /// <summary>When the event last occurred, in Unix nanoseconds.</summary>
     public long Time => UnixNanoseconds.Of(
         Series?.LastObservedTime ?? LastTimestamp ?? EventTime ?? Metadata?.CreationTimestamp
         ?? DateTimeOffset.UnixEpoch);

@@ -28,7 +28,8 @@ internal sealed class EventWatch(
     // A watch lasts a random time between this and twice this, so that clients do not all reconnect at once.
     private static readonly TimeSpan WatchMin = TimeSpan.FromMinutes(5);
 
-    /// <summary>How often the assignment is checked, because other nodes may join and leave.</summary>
+    /// <summary>How often to check which Weir node should read these events, because nodes may join and
+    /// leave.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
 
     /// <summary>How often stages are asked to release the held lines that have timed out.</summary>
@@ -88,7 +89,8 @@ internal sealed class EventWatch(
         }
         catch (KubernetesException fault)
         {
-            // The server has expired the resource version, or was restored from a backup and has not reached it yet.
+            // 410 and 504 are routine: the resource version has expired, or a server restored from a backup has not
+            // reached it yet.
             var isUsual = _isListed && fault.Status is HttpStatusCode.Gone or HttpStatusCode.GatewayTimeout;
             if (!isUsual) Say(fault.ToFault(api.Host));
             if (fault.NeedsList) _isListed = false;
@@ -158,7 +160,8 @@ internal sealed class EventWatch(
             var current = options();
             foreach (var one in events)
             {
-                if (string.IsNullOrEmpty(one.InvolvedObject?.Name)) continue; // Alloy leaves these out too
+                // As in Alloy, skip events without an object.
+                if (string.IsNullOrEmpty(one.InvolvedObject?.Name)) continue;
                 var labels = host.Labels.Of(
                 [
                     new Label("namespace", one.InvolvedObject.Namespace ?? ""), new Label("job", current.JobName),
@@ -168,7 +171,7 @@ internal sealed class EventWatch(
             }
 
             batch.Checkpoint = positions.Begin(new SourcePosition(_source, events[^1].Version, ""));
-            // The times of events are not in order.
+            // Report the latest time so far, because event times are not in order.
             Backlog.NoteSending(_latest = Math.Max(_latest, events[0].Time));
             var filled = batch;
             batch = null;

@@ -75,7 +75,7 @@ internal sealed class PodLogSource(
     {
         lock (_reporting)
         {
-            // Without tails the client is unusable, and that report must stay.
+            // If no tails were started, the API client is unusable. Do not overwrite the report of that fault.
             if (_tails is { } tails)
                 Host.Report(tails.Faults, $"{_arguments.Current!.Targets.Count} container targets");
         }

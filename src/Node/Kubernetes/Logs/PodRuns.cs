@@ -24,8 +24,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
     private long _explainedUntil;
     private int _previousFailures;
 
-    /// <summary>Another node may have read what follows this timestamp, so a gap there is no evidence of a
-    /// loss.</summary>
+    /// <summary>The position at which this node may have taken the container over from another node, or 0. A gap that
+    /// starts there is no evidence of a loss.</summary>
     public long HandedOverAt { get; init; }
 
     /// <inheritdoc cref="LogReader.Error"/>
@@ -45,7 +45,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         if (status is not null && run is null) await BeginAsync(status, cancel);
         else if (status is not null && status.RestartCount > run!.Number) await CatchUpAsync(status, run, cancel);
         if (_unexplained is { } gap) await ExplainAsync(gap, cancel);
-        // An old kubelet falls silent at the end of a rotated file. All of that file was read.
+        // A kubelet before 1.29 falls silent at the end of a rotated file. If the last response ended normally, that
+        // file was read completely.
         var wasReadToEnd = progress.Runs.State == RunState.Drained;
         return await _current.ReadAsync(Traits, gone => TryAccept(gone with { WasReadToEnd = wasReadToEnd }), cancel);
     }
@@ -115,7 +116,7 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         await TryAsync(async () => (first = await probe.FindFirstAsync(since, cancel)) > 0, cancel);
         if (first > 0 && first < gap.To && await TryReadPreviousAsync(IsInRun, cancel))
         {
-            // The number is corrected when the status has caught up.
+            // Keep the old run number for now. It is corrected once the pod's status shows the restart.
             await EnterAsync(_lines.Place.Run is { } run ? run with { After = _lines.Place.Latest } : null, cancel);
         }
         else if (IsInRun) Report(gap);
@@ -149,7 +150,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         }
         catch (IOException)
         {
-            // This throws if the current log fails too. The server is at fault then, and the previous run is kept.
+            // Probe the current log. If that throws too, the server is at fault, and the failure does not count against
+            // the previous run.
             await new LogProbe(context, progress.Id, Traits).FindEndAsync(since: 0, cancel);
             if (++_previousFailures < PreviousFailuresMax) throw;
             _previousFailures = 0;

@@ -95,7 +95,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     private readonly Signal _restarted = new();
     private string _containerId = target.ContainerId;
     private volatile string? _readId; // the container id in the status before the last read
-    private bool _isRunning; // as of the last FindFateAsync
+    private bool _isRunning; // whether the container was running at the last FindFateAsync
     private bool _isReplaced; // another pod has taken the name, and its log is not this container's
     private long? _handedOverAt;
 
@@ -207,7 +207,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
                 if (ending != ReadOutcome.More)
                 {
                     if (fate == Fate.Open && (fate = await FindFateAsync(cancel)) == Fate.Over)
-                        continue; // read once more, in case it wrote after the connection ended
+                        continue; // read once more, in case the container wrote a last line
                     if (fate != Fate.Open) break;
                 }
 
@@ -236,7 +236,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             var probe = new LogProbe(context, target.Key, PodRuns.Traits);
             var isFlushed = await output.TryFlushAsync(probe, IsStoppedAsync, cancel);
             var status = await FindStatusAsync(cancel);
-            // A target that was written by hand may never have had the right UID.
+            // The pod counts as replaced only if its UID matched earlier, because a hand-written target may have a
+            // wrong UID.
             if (_isReplaced && runs.HasSeenPod) return ReadOutcome.Gone;
             _readId = status?.ContainerId;
             var ending = await runs.ReadAsync(_isReplaced ? null : status, cancel);
@@ -290,7 +291,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         }
         catch (KubernetesException)
         {
-            return null; // the log may still be readable
+            return null; // continue without a status, because the log may still be readable
         }
     }
 

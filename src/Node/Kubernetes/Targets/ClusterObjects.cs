@@ -29,7 +29,7 @@ internal sealed class ClusterObjects
     private readonly KubernetesTargetsOptions _options;
     private readonly IReadOnlyList<string> _namespaces;
     private readonly List<IObjectWatch> _watches = [];
-    private readonly Dictionary<IObjectWatch, string> _namespaceOf = []; // excludes cluster-wide watches
+    private readonly Dictionary<IObjectWatch, string> _namespaceOf = []; // the namespace of each namespaced watch
 
     public ClusterObjects(WatchPool pool, KubernetesTargetsOptions options)
     {

@@ -20,7 +20,7 @@ internal sealed class EarlyPodLogs(LogFileSystem files, FileWatches? watches, Ac
         Watch(root);
         foreach (var pod in pods)
         {
-            // Each folder is watched before it is listed, so that no name appears in between.
+            // Watch each folder before listing it, so that a file created in between is not missed.
             Watch(pod.FullName);
             foreach (var container in PodFolder.TryList(files, pod.FullName) ?? [])
             {

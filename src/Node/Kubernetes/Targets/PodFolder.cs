@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Kubernetes.Targets;
 
-/// <summary>A log file that has lines, and that no source has a position in.</summary>
+/// <summary>A non-empty pod log file for which no source has stored a position.</summary>
 internal sealed record UnreadLog(string Container, DateTimeOffset CreatedAt);
 
 /// <summary>The kubelet's folder <c>NAMESPACE_POD_UID</c>, which is all that remains of a deleted pod.</summary>

@@ -13,7 +13,8 @@ internal sealed class PodLogFolders(
     PodLogFolderOptions options, ISourcePositions positions, SourceGaps gaps, EarlyPodLogs early, LogFileSystem files,
     TimeProvider time)
 {
-    /// <summary>How often the folders are listed, and how long the API may lag behind a new one.</summary>
+    /// <summary>How often the pod log folders are checked, and how long the API may take to list the pod of a new
+    /// folder.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a new pod may take to show up fully in the API. The kubelet starts a pod before it reports its
@@ -28,11 +29,12 @@ internal sealed class PodLogFolders(
     private long _scannedChange;
     private volatile bool _isSettled;
 
-    /// <summary>Whether a review may find something although the API's list is unchanged. Any thread.</summary>
+    /// <summary>Whether <see cref="Review"/> may find a change although the API's pod list is unchanged.
+    /// Thread-safe.</summary>
     public bool IsReviewDue() => !_isSettled || ReadChangeTime() != Volatile.Read(ref _scannedChange);
 
-    /// <param name="pods">Those that the API lists.</param>
-    /// <param name="isCurrent">The list is complete and up to date.</param>
+    /// <param name="pods">The pods that the Kubernetes API lists.</param>
+    /// <param name="isCurrent">Whether <paramref name="pods"/> is complete and up to date.</param>
     /// <returns>The targets to export besides those of the listed pods that have an address.</returns>
     public List<MetaLabels> Review(IEnumerable<Pod> pods, ObjectTargets targets, bool isCurrent)
     {
@@ -53,7 +55,8 @@ internal sealed class PodLogFolders(
         // While the API is unreachable, an unknown pod may stay undecided indefinitely, so its logs are not kept open.
         var awaited = undecided.Where(folder => folder.Pod is not null || isCurrent);
         early.Follow(options.Directory, [.. awaited.Select(folder => folder.Logs)]);
-        // A deleted folder leaves the listing when its logs are released.
+        // Keep reviewing while logs are held open, because a deleted folder stays in the listing until they are
+        // released.
         _isSettled = undecided.Count == 0 && files.Kept.IsEmpty;
         return found;
     }
@@ -64,12 +67,13 @@ internal sealed class PodLogFolders(
         : _listed.ContainsKey(folder.Logs.Uid) && !ObjectTargets.HasAddress(folder.Pod)
             && MayGetAddress(folder.Pod, folder);
 
-    /// <summary>The folder of a static pod has the hash of its manifest in place of the UID.</summary>
+    /// <summary>Returns the UID in the name of a pod's log folder. For a static pod, that is the hash of its
+    /// manifest.</summary>
     private static string GetFolderUid(Pod pod) =>
         pod.Metadata.Annotations?.GetValueOrDefault(HashAnnotation) ?? pod.Metadata.Uid;
 
-    /// <summary>Whether a starting pod may still get an address. Its first lines wait for it, because rules may copy it
-    /// to a label.</summary>
+    /// <summary>Whether a starting pod may still get an IP address. Reading waits for the address, because relabel
+    /// rules may copy it to a label.</summary>
     private bool MayGetAddress(Pod pod, Folder folder) =>
         pod.Status?.Phase is not ("Succeeded" or "Failed") && IsNew(folder);
 
@@ -92,7 +96,8 @@ internal sealed class PodLogFolders(
         foreach (var path in paths.Where(path => !_folders.ContainsKey(path)))
         {
             if (PodFolder.Parse(path) is not { } logs) continue;
-            // The API is listed after Weir starts, so it already has every live pod whose folder the first scan finds.
+            // Do not wait for the pods of the first scan: the API is listed after Weir starts, so it has all that are
+            // alive.
             var wait = _hasScanned ? Period : TimeSpan.Zero;
             _folders[path] = new Folder(logs, time.GetTimestamp(), logs.IsStatic ? StartDelayMax : wait);
         }
@@ -104,7 +109,7 @@ internal sealed class PodLogFolders(
     {
         if (folder.Targets is not null) return folder.Targets;
         if (options.ExcludeNamespaces.Contains(folder.Logs.Namespace)) return [];
-        // A file that has a position is finished by its source, with the labels that it had.
+        // Only files without a position matter here. A source finishes the others with the labels that they had.
         var unread = folder.Logs.ListUnread(files, positions);
         if (unread.Count > 0) folder.Unread = unread;
         if (folder.Unread.Count == 0 || !isCurrent || time.GetElapsedTime(folder.FoundAt) < folder.Wait) return [];
@@ -118,7 +123,7 @@ internal sealed class PodLogFolders(
 
     private void ReportGap(Folder folder)
     {
-        // Helm deletes the pods of the chart's hooks just before it starts the agents.
+        // Report no gap for Weir's own pods. Helm deletes the chart's hook pods just before it starts the agents.
         var pod = folder.Logs.Name;
         if (folder.Unread.TrueForAll(log => KubeletLog.IsWeirContainer(pod, log.Container, KubeletLog.OwnPodName)))
             return;

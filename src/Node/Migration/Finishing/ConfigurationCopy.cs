@@ -33,7 +33,8 @@ internal sealed class ConfigurationCopy
         _configurationFolder = Directory.Exists(path) ? path : Path.GetDirectoryName(path)!;
         _texts = [.. old.Configuration.Files.Select(file => file.Text)];
 
-        // The API does not show the files of flags, variables and HTTP headers.
+        // Also search the text, flags and variables for paths, because the admin API does not list all referenced
+        // files.
         var variables = ServiceDefinition.SelectVariables(old.Command, _texts);
         List<string> start = [.. old.Command.Translated, .. variables.Values];
         var mentioned = _texts.SelectMany(PathMap.ListAbsolute).Where(IsInPackage)
@@ -123,7 +124,8 @@ internal sealed class ConfigurationCopy
     private bool NeedsCopy(NamedPath name, string path, bool isReadable)
     {
         if (IsInPackage(LeavePackage(path))) return true;
-        // certbot renews a certificate by changing a link, and the agents of secret stores write to /run.
+        // Do not copy a file that is renewed in place: certbot changes a symbolic link, and secret agents write to
+        // /run.
         var isRenewed = new FileInfo(path).LinkTarget is not null
             || PathMap.IsWithin(path, "/run") || PathMap.IsWithin(path, "/var/run");
         return !isReadable && !name.IsUpdated && !isRenewed;
@@ -158,7 +160,7 @@ internal sealed class ConfigurationCopy
         }
         catch (GlobException)
         {
-            return []; // the component cannot read it either
+            return []; // an invalid glob matches no file
         }
 
         string LeavePackageIfNamed(string file) => file == path ? LeavePackage(file) : file;

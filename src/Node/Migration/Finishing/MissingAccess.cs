@@ -15,7 +15,7 @@ internal static class MissingAccess
 
     public static string DescribeFiles(IEnumerable<string> paths)
     {
-        var groups = new UserNames("/etc/group"); // the name and the id are in the same columns as for users
+        var groups = new UserNames("/etc/group"); // /etc/group has name and id in the same columns as /etc/passwd
         groups.Refresh();
         return string.Join('\n', paths.GroupBy(path => ChooseGrant(path, groups)).Select(
             alike => $"weir.service cannot read:\n{List([.. alike])}\nTo grant access: {alike.Key}"));
@@ -59,7 +59,7 @@ internal static class MissingAccess
             if (FileOwnership.Find(part) is not { } file) continue;
             if ((file.Permissions & (part == path ? OthersRead : OthersEnter)) != 0) continue;
             var group = names.Find(file.Group);
-            // The group of the old package is deleted with it.
+            // No group can be suggested if it is root, or belongs to the old package and is deleted with it.
             if (group is null or "root" or "promtail" or "alloy") return null;
             if ((file.Permissions & (part == path ? GroupRead : GroupEnter)) == 0) return null;
             groups.Add(group);

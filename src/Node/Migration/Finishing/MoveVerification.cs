@@ -6,8 +6,8 @@ namespace Weir.Node.Migration.Finishing;
 /// <summary>Watches <c>weir.service</c> until it reads and listens to everything that the old unit did.</summary>
 internal static class MoveVerification
 {
-    /// <summary>How many checks must agree. Sources open their files and ports after the node is ready, so one check is
-    /// not enough.</summary>
+    /// <summary>How many checks must give the same result. Sources open their files and ports after the node is ready,
+    /// so one check is not enough.</summary>
     private const int AgreeingLooks = 5;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);

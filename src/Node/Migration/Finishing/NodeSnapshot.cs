@@ -51,7 +51,8 @@ internal sealed class NodeSnapshot
     /// <summary>The log files that the node can read.</summary>
     public SortedSet<string> Followed { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The paths and globs of logs, including excluded and idle ones. They never move.</summary>
+    /// <summary>The paths and globs of log files in the configuration, including excluded and idle ones. A takeover
+    /// never copies these files.</summary>
     public HashSet<string> Logs { get; } = [];
 
     public HashSet<NamedPath> Named { get; } = [];

@@ -9,7 +9,8 @@ internal sealed partial class PathMap
     private const string Before = """(?<=^|[\s"'`=,\[]|:-)""";
     private const string After = """(?=/?($|[\s"'`,\]}]))""";
 
-    /// <summary>A relative path looks like any word, so it counts only as the value of a setting for files.</summary>
+    /// <summary>The text that must precede a relative path: the name of a file setting. Otherwise any word could
+    /// match.</summary>
     private const string BeforeRelative = """(?<=(file|filename|files|db)["']?\s*[:=][\s\[-]*["'`]?)""";
 
     private readonly Dictionary<string, string> _paths = new(StringComparer.Ordinal);

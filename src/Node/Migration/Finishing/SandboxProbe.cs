@@ -12,7 +12,8 @@ internal static class SandboxProbe
     private const string Input = "/run/weir-probe.in";
     private const string Output = "/run/weir-probe.out";
 
-    // Without StateDirectory, because systemd would change the owner of a storage that is in use.
+    // The settings that turn a copy of weir.service into the probe. StateDirectory is cleared, because systemd would
+    // change the owner of a storage folder that is in use.
     private const string Overrides = $"""
 
         [Service]

@@ -54,7 +54,8 @@ internal sealed partial class ServiceDefinition(
         List<string> lines = [$"# Written by `weir takeover {unit} --finish`.", "[Service]"];
         if (FollowsHostName) lines.Add($"Environment={HostName}=%H");
         lines.Add($"EnvironmentFile={EnvironmentFile}");
-        // Relative paths of logs depend on the working directory. The package's own one is about to be deleted.
+        // Keep the working directory for relative log paths, unless it is the default or belongs to the old package,
+        // which is about to be removed.
         if (old.Folder is not ("/" or "/var/lib/alloy" or "/var/lib/promtail" or "/etc/alloy" or "/etc/promtail"))
             lines.Add($"WorkingDirectory=-{old.Folder.Replace("%", "%%", StringComparison.Ordinal)}");
         if (isAlloy) lines.Add("# With Alloy's flags, the storage is the folder \"weir\" in --storage.path.");

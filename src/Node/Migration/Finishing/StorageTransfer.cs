@@ -34,7 +34,7 @@ internal sealed class StorageTransfer(TakenProcess old)
         if (old.Configuration.PositionsFile is { } file) await ReadAsync(file, PromtailPositions);
         var alloy = new AlloyStorage(old.Settings.AlloyPath);
         if (!Directory.Exists(alloy.Folder)) return;
-        // The components of a module have their folders in that of the module.
+        // Search recursively, because Alloy nests the folders of a module's components in the module's folder.
         var search = new EnumerationOptions
         {
             RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint,
@@ -115,7 +115,7 @@ internal sealed class StorageTransfer(TakenProcess old)
         await DeleteAsync(ListEntries(_target));
     }
 
-    /// <returns>A new folder in the target, with a whole copy.</returns>
+    /// <returns>A new temporary folder in <paramref name="target"/>, with a complete copy of the storage.</returns>
     private static async Task<string> StageAsync(string source, string target)
     {
         var staged = await HostChanges.RunAsync("mktemp", "-d", $"{target}/incoming.XXXXXX");
@@ -140,7 +140,8 @@ internal sealed class StorageTransfer(TakenProcess old)
 
     private async Task ChangeOwnerAsync(string storage, string owner)
     {
-        // Any other folder may be shared, and has kept its owner.
+        // Change the folder itself only if it is weir.service's. Another folder may be shared, and its owner was not
+        // changed.
         if (storage == _target) await HostChanges.RunAsync("chown", owner, storage);
         await HostChanges.RunAsync("chown", ["-hR", owner, "--", .. ListEntries(storage)]);
     }

@@ -13,7 +13,8 @@ internal sealed class TakenProcess
 {
     private const long FileBytesMax = 256L << 20;
 
-    /// <summary>CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH.</summary>
+    /// <summary>The capability bits CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH. Either one allows reading any
+    /// file.</summary>
     private const long ReadsAllFiles = 0b110;
 
     private readonly string _process;

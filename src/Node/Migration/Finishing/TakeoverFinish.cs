@@ -54,7 +54,7 @@ internal sealed partial class TakeoverFinish
 
         if (!service.StartsWeir)
             return $"{service.Name} does not run Weir: run `sudo weir takeover {service.Name}` first";
-        // A lost terminal must not leave both services stopped.
+        // Ignore signals, so that a lost terminal or Ctrl-C cannot leave both services stopped.
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => signal.Cancel = true);
@@ -99,7 +99,7 @@ internal sealed partial class TakeoverFinish
         var followed = before.Followed.Select(Path.GetFullPath).Where(old.HasFile).ToList();
         var unreadable = await SandboxProbe.FindUnreadableAsync(followed.Concat(finish._copy.NamedFiles));
         var denied = await finish._copy.ReadAsync(unreadable);
-        denied.AddRange(followed.Where(unreadable.Contains).Where(old.HasFile)); // unless rotated away meanwhile
+        denied.AddRange(followed.Where(unreadable.Contains).Where(old.HasFile)); // skip files rotated away meanwhile
         if (denied.Count > 0) throw new IOException(MissingAccess.DescribeFiles(denied));
         await finish._storage.ReadPositionsAsync();
         return finish;
@@ -130,7 +130,8 @@ internal sealed partial class TakeoverFinish
     {
         var packaged = File.Exists(PackagedEnvironment) ? File.ReadAllText(PackagedEnvironment) : null;
         var variables = ServiceDefinition.SelectVariables(_old.Command, [.. _copy.Sources]);
-        // A copy in takeover.env would override every later change of the packaged file.
+        // Omit variables that /etc/weir/environment already sets. A copy in takeover.env would override later edits of
+        // that file.
         foreach (var (name, value) in UnitText.ReadEnvironment(packaged ?? ""))
         {
             var isOwn = name != WeirVariables.Options && WeirVariables.Find(name) is not null;
@@ -143,7 +144,8 @@ internal sealed partial class TakeoverFinish
         };
         if (packaged is not null)
         {
-            // These options belong to the packaged configuration, like the store that --store.enabled opens.
+            // Comment out the packaged WEIR_OPTIONS, such as --store.enabled, because they are meant for the packaged
+            // configuration.
             var withoutOptions = OptionsLine().Replace(packaged, "#$0\nWEIR_OPTIONS=");
             _changes.Write(PackagedEnvironment, withoutOptions, WholeFile.Private);
         }
@@ -155,7 +157,8 @@ internal sealed partial class TakeoverFinish
 
     private async Task StartNewAsync()
     {
-        // Enabling or disabling the service includes its socket, so the socket is restored last.
+        // Register the undo steps so that the socket is restored last, because enabling or disabling the service also
+        // changes it.
         foreach (var unit in await ServiceUnit.ShowAllAsync([ServiceUnit.PackagedSocket, ServiceUnit.Packaged]))
         {
             var verb = unit["UnitFileState"] == "enabled" ? "enable" : "disable";

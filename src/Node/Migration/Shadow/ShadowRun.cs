@@ -115,8 +115,8 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
         var result = await comparison.CompareAsync(streams, others, cancel);
         while (result.Problem.Length == 0 && _time.GetElapsedTime(began) < Patience)
         {
-            // If the other collector sends extra lines, one of them can be mistaken for a changed version of a late
-            // line.
+            // Query text differences again too, because an extra line from the other collector can be mistaken for a
+            // changed version of a late line.
             var lacking = result.Findings
                 .Where(one => one.Difference is ShadowDifference.Lacking or ShadowDifference.Text)
                 .Select(one => one.Stream).ToHashSet(StringComparer.Ordinal);

@@ -57,7 +57,7 @@ internal sealed class ForeignService(string name) : IForeignService
     public async Task<string?> TranslateCommandAsync(RunningCommand running)
     {
         _ = await ReloadAsync(); // the unit may have been edited; a failure shows when the drop-in is installed
-        // ExecStartEx, since systemd 243, also has the prefixes.
+        // Prefer ExecStartEx (systemd 243 and later), which also shows the command's prefixes, such as + and !.
         var shown = await ShowAsync("ExecStartEx") is { Length: > 0 } full ? full : await ShowAsync("ExecStart");
         var usesHostName = (await Systemctl.RunAsync("cat", _unit)).Text.Contains("=%H", StringComparison.Ordinal);
         return StartCommand.Translate(
@@ -66,7 +66,7 @@ internal sealed class ForeignService(string name) : IForeignService
 
     public async Task<string> InstallAsync(string command, bool needsStateDirectory)
     {
-        // A second state directory would change the $STATE_DIRECTORY that the unit may use.
+        // Add a state directory only if the unit has none, because a second one would change $STATE_DIRECTORY.
         var state = needsStateDirectory && await ShowAsync("StateDirectory") is ""
             ? $"StateDirectory=weir-{Path.GetFileNameWithoutExtension(_unit).Replace('\\', '_').Replace(':', '_')}\n"
             : "";

@@ -27,7 +27,8 @@ internal sealed class ImageVolume(string folder, IReadOnlyList<string> mounts)
     {
         var inVolume = Path.Combine(folder, PromtailStorage.GetFolderName(positions));
         var isDurable = OutlivesContainer(usual.Path);
-        // A folder that another user has left may hold a backlog, so the status shows it.
+        // Warn about a storage folder in the volume that is not writable, because another user may have left a backlog
+        // in it.
         if (Directory.Exists(inVolume) && !IsWritable(inVolume))
             return isDurable ? usual : new(usual.Path, DescribeDenial(inVolume, usual));
         if (PromtailStorage.HasSpool(usual.Path)) return usual;
@@ -52,7 +53,7 @@ internal sealed class ImageVolume(string folder, IReadOnlyList<string> mounts)
         var found = (Point: "/", Type: "");
         foreach (var line in mounts)
         {
-            // id, parent, device, root, mount point, options, optional fields, "-", type, …
+            // The fields are: id, parent, device, root, mount point, options, optional fields, "-", file system type, …
             var fields = line.Split(' ');
             var point = MountTable.Unescape(fields[4]);
             if (point.Length >= found.Point.Length && PromtailStorage.IsWithin(real, point))

@@ -23,8 +23,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     private readonly string? _positions =
         settings.Dialect == Dialect.Promtail && early?.PositionsFile is { } file ? Path.GetFullPath(file) : null;
 
-    /// <summary>A copy of a positions file in a temporary folder. A source that has been quiet since the takeover may
-    /// have no other position.</summary>
+    /// <summary>The path of a backup of Promtail's positions file, kept if the original is in a temporary folder. A
+    /// source that has been quiet since the takeover may have no other position.</summary>
     private readonly string _backup = Path.Combine(settings.SpoolPath, "positions.backup");
 
     private bool _hasFollowed;
@@ -80,7 +80,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         {
             await WritePositionsAsync(last);
         }
-        // With the image's volume, a node also runs where its user cannot write to the folder of the positions.
+        // Only warn in Weir's container image, where the node may run as a user that cannot write to the positions
+        // folder.
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException
             && ImageVolume.Find() is not null)
         {
@@ -95,7 +96,7 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     {
         await JournalJobs.AddAsync(settings.SpoolPath, last);
         if (settings.Dialect == Dialect.Weir) return;
-        // Replacing the file would lose the positions that the node has not imported.
+        // Do not replace an unreadable positions file, because the node has not imported its positions.
         if (_positions is not null && NativeFile.IsDenied(_positions))
         {
             log.Write(LogSeverity.Warn, Part, "the positions file is not updated, because it cannot be read",

@@ -35,7 +35,7 @@ internal sealed record RunningCommand(
     /// on them.</summary>
     public void Adopt()
     {
-        // The service's PATH may lack systemctl.
+        // Keep our own PATH, because the service's may lack systemctl.
         foreach (var (name, value) in Variables.Where(one => one.Key != "PATH"))
             Environment.SetEnvironmentVariable(name, value);
         if (Directory.Exists(Folder)) Directory.SetCurrentDirectory(Folder);

@@ -30,7 +30,8 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
         return await service.KeepTemporaryFilesAsync(async () =>
         {
             var backlog = await service.StopWeirAsync();
-            // The process was killed while it stopped, or its release writes no StopReceipt.
+            // If the stop left no StopReceipt, the process was killed or is an older release. Start and stop it once
+            // more.
             if (backlog is null && failed.Length == 0 && await StartWeirAsync() is "")
                 backlog = await service.StopWeirAsync();
             if (backlog != 0 && !isForced) return await RefuseAsync(backlog);

@@ -16,7 +16,8 @@ internal static partial class StartCommand
     /// <param name="shown">The value of <c>ExecStartEx</c> or <c>ExecStart</c> in <c>systemctl show</c>.</param>
     /// <param name="running">The Promtail or Alloy that this command started.</param>
     /// <param name="weir">The path of Weir's binary.</param>
-    /// <param name="hostName">The value of <c>%H</c> if the unit uses it, to keep that specifier in labels.</param>
+    /// <param name="hostName">The machine's host name if the unit uses <c>%H</c>, and otherwise null. The result has
+    /// <c>%H</c> in its place again.</param>
     /// <returns>The value for a unit file; null if the command does not name the program.</returns>
     public static string? Translate(string shown, RunningCommand running, string weir, string? hostName = null)
     {
@@ -43,7 +44,7 @@ internal static partial class StartCommand
         if (Path.GetFileName(path) is "sh" or "bash" or "dash" or "ash" or "zsh")
             return ReplaceInScript(path, arguments, running, weir);
         List<string> words = [path, .. Split(arguments, running)];
-        // A launcher such as env or nice passes the program's name on as it is.
+        // Behind a launcher such as env or nice, find the collector's name among the arguments.
         var program = PackagedService.GetCollector(path) is null ? words.LastIndexOf(running.Arguments[0]) : 0;
         return program < 0 ? null : [.. words[..program], weir, running.Dialect!, .. words[(program + 1)..]];
     }

@@ -16,7 +16,8 @@ internal static class TakeoverVariables
         string file, IReadOnlyDictionary<string, string> own, bool isPackagedInUse)
     {
         var selected = new Dictionary<string, string>(StringComparer.Ordinal);
-        // Mixing the unit's variables with the file's could send one receiver's format to another receiver's URL.
+        // Select nothing if the unit has its own notification variables. Mixing them could send one receiver's format
+        // to another's URL.
         if (isPackagedInUse || own.Keys.Any(IsForNotifications)) return selected;
         foreach (var (name, value) in UnitText.ReadEnvironment(file))
             if (IsForNotifications(name)) selected[name] = value;

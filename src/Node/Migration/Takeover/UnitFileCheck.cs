@@ -10,7 +10,8 @@ internal sealed class UnitFileCheck(string root, string unit, TimeProvider time)
 {
     private const string Id = "service";
 
-    /// <summary>In systemd's order. A file in <c>/run/systemd/system</c> does not survive a reboot.</summary>
+    /// <summary>The folders that may contain the unit file, in systemd's search order. <c>/run/systemd/system</c> is
+    /// omitted, because it does not survive a reboot.</summary>
     private static readonly string[] Folders =
     [
         "run/systemd/transient", "run/systemd/generator.early", "etc/systemd/system", "etc/systemd/system.attached",

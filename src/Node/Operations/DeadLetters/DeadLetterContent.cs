@@ -33,10 +33,12 @@ internal sealed record DeadLetterContent(
     /// <summary>The size limit for the entries of one response, and also for a single line.</summary>
     private const int PageBytesMax = 1024 * 1024;
 
-    /// <summary>A larger request counts as damaged, because a fragment holds at most 1 MiB or a single line.</summary>
+    /// <summary>The largest uncompressed dead letter that is decoded. A larger one counts as damaged, because a
+    /// fragment holds at most 1 MiB or a single line.</summary>
     private const int RequestBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>Entries before this page. A node of an older version always answers with the first page.</summary>
+    /// <summary>The number of entries before this page. A node of an older version always answers with the first
+    /// page.</summary>
     public int From { get; init; }
 
     /// <param name="from">The number of entries to skip.</param>

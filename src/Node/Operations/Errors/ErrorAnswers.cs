@@ -9,7 +9,7 @@ namespace Weir.Node.Operations.Errors;
 /// <param name="PreviousCount">Entries before the period, as far as they were read.</param>
 /// <param name="Trend">Stored entries in equal parts of the period.</param>
 /// <param name="FirstMs">When the error was first seen, in Unix milliseconds. It can be before the period.</param>
-/// <param name="Change">"new", "growing" or "".</param>
+/// <param name="Change">How this kind of error has changed, such as "new" or "growing"; "" if it has not.</param>
 /// <param name="Hosts">Counts by host. Set only if the request was for a single kind.</param>
 /// <param name="Entry">The latest entry, with its lines joined. Set only if the request was for a single kind.</param>
 /// <param name="Silence">The id of a silence that covers this kind, if any.</param>
@@ -41,7 +41,8 @@ internal sealed record ErrorAnswer(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? WrittenMs { get; init; }
 
-    /// <summary>Such as <c>first seen 40 s after shop/api changed from api:41 to api:42</c>.</summary>
+    /// <summary>A sentence that links the error to a deploy, such as <c>first seen 40 s after shop/api changed from
+    /// api:41 to api:42</c>. Null if there is no such link.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Deploy { get; init; }
 }

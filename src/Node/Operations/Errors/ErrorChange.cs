@@ -9,7 +9,8 @@ internal enum ErrorChange { New, Growing, None, Old }
 /// <summary>Decides whether a kind of error is new or growing.</summary>
 internal static class ErrorChanges
 {
-    /// <summary>How long a kind must have been absent from the stored lines to be new, ns.</summary>
+    /// <summary>How long a kind of error must have been absent from the stored lines to count as new, in
+    /// nanoseconds.</summary>
     private const long AbsenceMin = 3600 * UnixNanoseconds.PerSecond;
 
     /// <summary>The number of final trend buckets that are compared with the earlier time. For a period of one day,
@@ -29,7 +30,8 @@ internal static class ErrorChanges
     /// its length.</summary>
     private const double ComparedShareMin = 0.1;
 
-    /// <param name="readFrom">From this time on, the stores that have the kind were read in full, ns.</param>
+    /// <param name="readFrom">The time from which the stores with this kind of error were read in full, in Unix
+    /// nanoseconds.</param>
     /// <param name="from">The start of the period, in Unix nanoseconds.</param>
     public static ErrorChange Of(ErrorKind kind, long readFrom, long from, long to)
     {

@@ -60,8 +60,8 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         }
     }
 
-    /// <summary>A terminal gets the title below its row. In a pipe it ends the row, so that grep keeps the
-    /// id.</summary>
+    /// <summary>Prints the table of error kinds. On a terminal, each title is below its row. In a pipe, it is the last
+    /// column, so that grep keeps the id.</summary>
     private void PrintList(ErrorsAnswer answer)
     {
         var isTerminal = screen.Width is not null;
@@ -82,7 +82,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         foreach (var kind in shown)
         {
             var title = Readable.Line(kind.Deploy is null ? kind.Title : $"{kind.Title} ({kind.Deploy})");
-            // Scripts compare the service column, so a pipe gets the scope in the title.
+            // Add the project or namespace to the title, because scripts rely on the service column being unchanged.
             if (names.NeedsScope(kind.Service, kind.Scope)) title += Readable.Line($" (in {kind.Scope})");
             var row = Row(
                 Readable.Line(kind.Id), NameService(kind), Readable.Count(kind.Count), DescribeTrend(kind),
@@ -179,7 +179,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
     {
         var service = screen.Width is null ? kind.Service : names.Format(kind.Service, kind.Scope);
         if (kind.Tenant.Length == 0) return Readable.Line(service);
-        // TENANT/NAME looks like a value for service=, so only scripts still get it.
+        // Use TENANT/NAME only in a pipe. On a terminal, users would mistake it for a value for service=.
         return Readable.Line(screen.Width is null ? $"{kind.Tenant}/{service}" : $"{service} ({kind.Tenant})");
     }
 

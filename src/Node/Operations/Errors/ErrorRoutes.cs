@@ -35,8 +35,8 @@ internal sealed class ErrorRoutes(
         var id = asked["id"];
         if (id.Length > 0) order.Filter = AddKind(order.Filter, id);
 
-        // Only nodes before 0.10.0 stop reading at this time. Without it, they would decode their whole store for each
-        // list.
+        // Limit how far back nodes before 0.10.0 read, or they would decode their whole store. Newer nodes ignore this
+        // limit.
         var historyFrom = id.Length > 0 ? 0 : ErrorGrouping.GetComparisonStart(order.From, order.To);
         order.Errors = new GroupErrors { HistoryFrom = historyFrom };
         var silences = new ErrorSilences(listSilences(), time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -46,7 +46,8 @@ internal sealed class ErrorRoutes(
             ReadDeploysAsync = scope is null ? from => readDeploys(cluster, from, time, cancel) : null,
         };
         var answer = await errors.GroupAsync(limit, showsDetails: id.Length > 0, silences, cancel);
-        if (id.Length > 0) return answer; // all stored lines were already read
+        // A request for one id has read the whole history, so its deploy needs no check.
+        if (id.Length > 0) return answer;
         var listed = await _mentions.VerifyAsync(answer.Errors, terms => ReadAllAsync(request, terms, cancel));
         return answer with { Errors = listed };
     }

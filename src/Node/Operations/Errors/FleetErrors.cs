@@ -28,7 +28,7 @@ internal sealed class FleetErrors(
     private readonly LabelSets _labelSets = new();
     private readonly LineIdentities _identities = new();
     private long _unlisted;
-    private long _latestStart; // of the store that has the shortest history
+    private long _latestStart; // the oldest line's time in the store with the shortest history
     private bool _hasUnreadHistory;
 
     /// <summary>Reads the deploys since a time in Unix milliseconds. Null if the caller may not see
@@ -103,7 +103,8 @@ internal sealed class FleetErrors(
                 merged = _kinds[kind.Key] = new Merged(node);
             }
 
-            // The long history of a small service must not make the errors of a large one look new.
+            // Use the start of this service's own history, so that a small service's long history does not make the
+            // errors of a large one look new.
             var storedFrom = history?.GetCompleteFrom(kind.Tenant, kind.Service) ?? 0;
             merged.ReadFrom = Math.Min(merged.ReadFrom, Math.Max(readFrom, storedFrom));
             if (part.IsCopy && kind.FirstOrigin?.Host.Length == 0)
@@ -144,9 +145,9 @@ internal sealed class FleetErrors(
         }
     }
 
-    /// <summary>Merges the kinds that matched the requested id only through their family. A kind without words of its
-    /// own has the id of its family. If such a kind exists, the related ones are left out, so that its details agree
-    /// with its row in the list.</summary>
+    /// <summary>Merges the kinds that match the requested id only through their family, a broader group of similar
+    /// errors. If a kind has exactly that id, the others are left out, so that its details agree with its row in the
+    /// list.</summary>
     private void MergeRelated(bool showsDetails)
     {
         var tenantsWithKind = _kinds.Keys.Where(key => !key.IsRelated).Select(key => key.Tenant).ToHashSet();
@@ -199,7 +200,7 @@ internal sealed class FleetErrors(
         merged.ReadFrom = Math.Min(merged.ReadFrom, row.ReadFrom);
         var latestEntry = row.Kind.Last >= merged.Kind.Last ? row.Kind.Entry : merged.Kind.Entry;
         Merge(merged.Kind, row.Kind, row.Node);
-        merged.Kind.Entry = latestEntry; // it has been attributed to its node already
+        merged.Kind.Entry = latestEntry; // restore the entry, because Merge has attributed it to a node again
     }
 
     private void Merge(ErrorKind sum, ErrorKind kind, Member node)
@@ -308,7 +309,8 @@ internal sealed class FleetErrors(
 
         public ErrorKind Kind { get; } = new();
 
-        /// <summary>The earliest time from which a store that has the kind was read in full, ns.</summary>
+        /// <summary>The earliest time from which a store with this kind of error was read in full, in Unix
+        /// nanoseconds.</summary>
         public long ReadFrom { get; set; } = long.MaxValue;
     }
 }

@@ -14,6 +14,7 @@ internal sealed record FilterAdvice(string Code, string Reason, IReadOnlyList<st
     /// <summary>The node to search, if a term has named one.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The correction is LogQL, whose selector replaces <see cref="FilterAdviser.Within"/>.</summary>
+    /// <summary>Whether the correction is a LogQL query, whose selector replaces
+    /// <see cref="FilterAdviser.Within"/>.</summary>
     public bool IsQuery { get; init; }
 }

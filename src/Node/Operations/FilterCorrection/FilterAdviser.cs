@@ -46,7 +46,7 @@ internal sealed class FilterAdviser(IFilterEvidence evidence)
 
         if (FoundNothing) advice = Combine(advice, await RegexCorrection.CorrectAsync(advice?.Terms ?? terms, queries));
         advice ??= await new HiddenFieldCorrection(evidence, queries, FoundNothing).CorrectAsync(terms);
-        // Within one service, the name of another would select nothing.
+        // Do not suggest another service if the search is already limited to one, because it would match nothing.
         if (advice is null && Within.Length == 0 && (FoundNothing || AlwaysChecksNames))
             advice = await new ServiceCorrection(evidence).CorrectAsync(terms);
         return advice;

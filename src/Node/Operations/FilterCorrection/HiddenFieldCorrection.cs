@@ -67,14 +67,16 @@ internal sealed class HiddenFieldCorrection(IFilterEvidence evidence, QueryCorre
         return await evidence.FindLineAsync(foundNothing ? text : opposite) is null;
     }
 
-    /// <summary>Every stream has a service, also without that label.</summary>
+    /// <summary>Whether some stream has this label. <c>service</c> always counts, because every stream has a derived
+    /// service name.</summary>
     private async Task<bool> IsLabelAsync(string name) =>
         name == "service" || await evidence.FindLineAsync($"{{{name}=~\".+\"}}") is not null;
 
     private async Task<FilterAdvice?> TryParserAsync(TypedTerm term, string parser, List<string> others)
     {
         var stages = CreateStages(term, parser, IsExclusion(term));
-        // The proof is a line that the term has wrongly rejected or accepted. An exclusion accepts a missing field.
+        // Confirm the mistake by finding a line that the term wrongly rejected or accepted. A missing field passes an
+        // exclusion, so require the field.
         var proof = foundNothing
             ? $"{{}} {stages} | {GetAlias(term)}!=\"\"" : $"{{}} {CreateStages(term, parser, excludes: false)}";
         if (FilterTerms.TryParse(proof) is null || await evidence.FindLineAsync(proof) is null) return null;

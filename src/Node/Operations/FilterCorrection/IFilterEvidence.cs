@@ -7,7 +7,8 @@ internal sealed record KnownLabel(string Name, string Value);
 
 internal sealed record MatchingLine(string Service, IReadOnlyDictionary<string, string> Labels);
 
-/// <summary>The names that exist for the author of a filter. A lookup that fails or times out finds nothing.</summary>
+/// <summary>Looks up the services, labels, lines and nodes that a filter's author can see, to confirm a correction. A
+/// lookup that fails or times out finds nothing.</summary>
 internal interface IFilterEvidence
 {
     Task<IReadOnlyList<KnownService>> ListServicesAsync();

@@ -30,10 +30,12 @@ internal sealed class NameCorrection(IFilterEvidence evidence, bool foundNothing
         return new FilterAdvice(FilterAdvice.Name, reason, CombineTerms(corrections)) { Node = node };
     }
 
-    /// <summary>A line must match all terms, so two values for one field become alternatives.</summary>
+    /// <summary>Combines the corrected terms. A line must match all terms, so two values for one field become
+    /// alternatives (<c>a|b</c>).</summary>
     private static List<string> CombineTerms(List<Correction> corrections)
     {
-        // The scope of one service would hide the others.
+        // Add project or namespace terms only if all named services share them. Otherwise they would exclude some
+        // services.
         var services = corrections.Where(correction => GetField(correction.Term) == "service");
         var hasOneScope = services.DistinctBy(service => string.Join(' ', service.Scope)).Count() == 1;
         var terms = corrections.Where(correction => correction.Node is null)
@@ -82,7 +84,7 @@ internal sealed class NameCorrection(IFilterEvidence evidence, bool foundNothing
 
     private async Task<Correction?> FindNameAsync(string word)
     {
-        // Within one service, the name of another would select nothing.
+        // Do not suggest a service if the search is already limited to one, because it would match nothing.
         if (!FilterTerms.IsWord(word) || word[0] == '-' || within.Length > 0) return null;
         _services ??= await evidence.ListServicesAsync();
         var named = _services.FirstOrDefault(service => service.Name == word || service.Name == $"{word}.service");

@@ -4,8 +4,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Operations.FilterCorrection;
 
-/// <summary>Writes LogQL for a correction. LogQL cannot be combined with terms, so these become its selector. One
-/// matching line shows which labels they stand for.</summary>
+/// <summary>Writes a corrected filter as a LogQL query. LogQL cannot be mixed with filter terms, so the terms are
+/// translated into its stream selector, using the labels of one matching line.</summary>
 /// <param name="within">See <see cref="FilterAdviser.Within"/>.</param>
 internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<string> within)
 {
@@ -71,7 +71,7 @@ internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<st
 
         var pod = line.Labels.GetValueOrDefault(PodLabels.Pod, "");
         if (!pod.StartsWith($"{name}-", StringComparison.Ordinal)) return null;
-        // The suffix has as many parts as this pod's, so that web does not select the pods of web-admin.
+        // Match as many name parts as this pod's suffix has, so that web does not select the pods of web-admin.
         var suffix = string.Concat(Enumerable.Repeat("-[^-]+", pod.AsSpan(name.Length).Count('-')));
         return $"{PodLabels.Pod}=~{LogFilter.Quote(RegexLiteral.Of(name) + suffix)}";
     }

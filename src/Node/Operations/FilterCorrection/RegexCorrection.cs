@@ -17,7 +17,8 @@ internal static partial class RegexCorrection
         var patterns = texts.FindAll(IsPattern);
         if (patterns.Count == 0)
             return terms.SequenceEqual(typed) ? null : Create("A field needs =~ for a regular expression.", terms);
-        // Phrases lose the order of the parts, but keep the other terms, which LogQL can only approximate.
+        // If there are field terms, split a pattern such as a.*b into phrases. That loses their order, but keeps those
+        // terms, which LogQL can only approximate.
         if ((fields.Count > 0 || queries.IsNarrowed) && patterns.TrueForAll(HasOnlyGaps))
             return Create($"{Reason} Search for its parts instead.", [.. terms.SelectMany(SplitAtGaps)]);
         var query = await queries.CreateAsync(fields, string.Join(' ', texts.Select(CreateStage)));

@@ -17,7 +17,8 @@ internal static class AuditCommand
     /// printed.</summary>
     private const int EventsPerLogLine = 5;
 
-    /// <summary>Loki keeps recent lines in its ingesters, where no retention applies.</summary>
+    /// <summary>The minimum age at which a missing hour may be explained by Loki's retention. Newer lines are still in
+    /// the ingesters, where no retention applies.</summary>
     private static readonly TimeSpan RetainedMin = TimeSpan.FromHours(3);
 
     public static Command Create()

@@ -27,7 +27,7 @@ internal static class AuditGaps
         var summaries = ledgers.ToLookup(ledger => ledger.Host.Id, ledger => ledger.Summary);
         foreach (var host in nodes.Where(node => node is { Status: HostStatus.Stopped, IsWriter: false }))
         {
-            // A report covers the last day at most, and is empty if the host was idle for that long.
+            // A host's last report covers at most a day, so it may be missing or omit lines from the audited period.
             var summary = summaries[host.Id].FirstOrDefault();
             var isTruncated = summary is null ? host.LastSeen > since.AddHours(LedgerSummary.HoursMax + 1)
                 : summary.Since > since && summary.Since > summary.SpoolCreatedAt;

@@ -33,7 +33,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(1);
 
-    /// <summary>Loki rejects timestamps that are further ahead (<c>creation_grace_period</c>).</summary>
+    /// <summary>How far into the future the audit compares. Loki rejects timestamps that are further ahead
+    /// (<c>creation_grace_period</c>).</summary>
     private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
 
     /// <summary>The writers of the fleet, including former ones; null unless this node is one of them.</summary>
@@ -48,7 +49,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var now = time.GetUtcNow();
         try
         {
-            if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // older nodes also accept this form
+            if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // match all, in a form that older nodes accept
             if (LogFilter.Parse(selector).ReadsText)
                 throw new LogQlException(selector, 0, "an audit compares whole streams: use labels, such as app=shop");
         }
@@ -129,7 +130,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var departed = await CountDepartedAsync(since, cancel);
         var ledger = await new ClusterLedger(cluster)
             .ReadAsync(AuditShortfall.GetEarliestRead(now), LedgerGrouping.Hour, cancel);
-        // Lines that name the endpoint's own tenant share their streams with the lines that name none.
+        // Group by the resolved tenant, because lines without a tenant are stored with those of the endpoint's default
+        // tenant.
         var results = await Task.WhenAll(
             from lane in counts.Hours.GroupBy(key => (key.Destination, key.Tenant))
             from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
@@ -137,7 +139,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             group key by (key.Destination, Endpoint: endpoint, endpoint.ResolveTenant(key.Tenant)) into stored
             select AuditTenantAsync([.. stored], stored.Key.Endpoint));
 
-        // A node can stop while the audit runs.
+        // List the absent nodes again, because a node can stop while the audit runs.
         problems.AddRange([.. nodes.Errors, .. ListAbsent(since), .. ListUncounted(counts, to)]);
         problems.AddRange(results.SelectMany(lane => lane.Problems));
         var streams = counts.Hours.DistinctBy(key => key with { Hour = 0 }).Count();

@@ -58,14 +58,15 @@ internal sealed class ClusterLedger(Participation cluster)
         var rows = JoinedLedger.Join(first.Ledgers, second.Ledgers, second.IsEmpty);
         if (rows.Any(row => row.Lost > 0 || row.Doubled > 0))
         {
-            // A writer may have recorded an outcome between its two answers. A real loss shows again in another
-            // reading.
+            // Read once more before reporting a difference: a writer may have recorded an outcome between the two
+            // readings.
             (first, second) = (second, await AskAsync(first.Since, by, looksAtBroker: true, cancel));
             rows = JoinedLedger.Join(first.Ledgers, second.Ledgers, second.IsEmpty);
         }
 
         var silent = second.Ledgers.Writers.Select(row => row.Node ?? "").Except(second.Ledgers.Nodes);
-        // A report by tenant is compared with the endpoint's own, so it names every node that it lacks.
+        // A report by tenant is used for comparison with the endpoint's own numbers, so it must name each node that it
+        // lacks.
         var isByTenant = by == LedgerGrouping.Tenant;
         var expected = isByTenant ? Inventory?.ListDeparted(first.Since) : null;
         var departed = DepartedLines.Sum(

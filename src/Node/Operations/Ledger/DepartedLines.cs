@@ -25,8 +25,8 @@ internal sealed record DepartedLines(
         IEnumerable<DepartedLedger> departed, IReadOnlyList<CountedNode> running, DateTimeOffset since,
         LedgerGrouping by, IEnumerable<InventoryHost>? expected = null)
     {
-        // A host that leaves and enrols again has a new id, and its spool still has the earlier counts. The name tells
-        // it from other hosts that were created from one disk image.
+        // Identify a spool by host name and creation time, to count it once. A host that enrols again has a new id but
+        // the same counts, and hosts from one disk image differ only in name.
         var spools = running.Select(node => (node.Name, node.SpoolCreatedAt.ToUnixTimeMilliseconds())).ToHashSet();
         var ids = running.Select(node => node.Id).ToHashSet();
         List<LedgerBalance> rows = [];

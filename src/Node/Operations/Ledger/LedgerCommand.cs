@@ -89,7 +89,8 @@ internal static class LedgerCommand
         }
     }
 
-    /// <returns>The ids of the departed hosts that share a row. A host that left a problem keeps its own.</returns>
+    /// <returns>The ids of the departed hosts that are summed in one row. A host with a backlog, a loss or dead letters
+    /// keeps its own row.</returns>
     private static HashSet<string> FindFoldedHosts(LedgerAnswer answer, Screen screen)
     {
         if (answer.By != LedgerGrouping.Node || answer.Departed is null) return [];

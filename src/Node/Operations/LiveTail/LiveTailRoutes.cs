@@ -43,7 +43,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             return;
         }
 
-        if (string.IsNullOrWhiteSpace(query)) query = "{}"; // older nodes also accept this form
+        if (string.IsNullOrWhiteSpace(query)) query = "{}"; // match all, in a form that older nodes accept
         var rate = context.Request.Query["lines_per_second"].ToString();
         var linesPerSecond = 0;
         if (rate.Length > 0 && !(int.TryParse(rate, NumberStyles.None, CultureInfo.InvariantCulture, out linesPerSecond)
@@ -84,7 +84,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            ended.SetResult(); // the new tail must not wait for a stalled client
+            ended.SetResult(); // free the slot first: the write may block on a stalled client
             await context.Response.WriteAsync("event: evicted\ndata: {}\n\n", context.RequestAborted);
             return true;
         }
@@ -101,11 +101,11 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
 
     private async Task SendAsync(HttpContext context, TailFeed feed, CancellationToken cancel)
     {
-        // A client may stall for any length of time. It loses lines, but blocks nothing.
+        // Disable Kestrel's minimum data rate. A stalled client loses lines, but blocks nothing.
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate) rate.MinDataRate = null;
         context.Response.ContentType = "text/event-stream; charset=utf-8";
         context.Response.Headers.CacheControl = "no-cache";
-        // A buffering proxy would delay the lines.
+        // Tell proxies such as nginx not to buffer, which would delay the lines.
         context.Response.Headers["X-Accel-Buffering"] = "no";
         var buffer = new ArrayBufferWriter<byte>(16 * 1024);
         var refused = new HashSet<string>(StringComparer.Ordinal);
@@ -196,7 +196,8 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         if (exception is not null) json.WriteString("exception", exception);
     }
 
-    /// <summary>Whether the next line is known to be of the same entry, so that a trace is parsed only once.</summary>
+    /// <summary>Whether the next line of the piece belongs to the same entry. If so, parsing the stack trace can wait
+    /// for that line.</summary>
     private static bool IsContinued(TailPiece piece, int index)
     {
         if (index + 1 == piece.Lines.Count) return false;

@@ -26,7 +26,8 @@ internal sealed class OlderNodeEntries(LogFilter filter)
         return source.EntryId;
     }
 
-    /// <summary>The lines after a loss must not continue an entry from before it.</summary>
+    /// <summary>Forgets all open entries. Call it after lines were lost, so that later lines do not continue an earlier
+    /// entry.</summary>
     public void Reset() => _sources.Clear();
 
     private struct Source

@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.LiveTail;
 
-/// <summary>Each node applies a tail's filter itself, and older releases know fewer names for a service.</summary>
+/// <summary>Warns that older nodes may miss lines for a <c>service=</c> filter. Each node applies a tail's filter
+/// itself, and older releases know fewer names for a service.</summary>
 internal static class OlderNodeNames
 {
     private static readonly Version FirstWithAllNames = new(0, 10, 0);

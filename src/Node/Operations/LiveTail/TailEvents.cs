@@ -113,7 +113,7 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
                 continue;
             }
 
-            // An older node sends only the id.
+            // Look up the node's name if the event has only its id, as from an older node.
             var node = data.TryGetProperty("node_name", out var named) ? named.ToString()
                 : (names ??= await client.GetNamesAsync(cancel)).Of(data.GetProperty("node").GetString() ?? "");
             if (name == "line") take(data, node);

@@ -65,8 +65,8 @@ internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> compon
     public static IEnumerable<object> ListUsers(ComponentState component, IEnumerable<ComponentState> all) =>
         all.Where(user => user.References.Contains(component.Id)).Select(user => user.Options).OfType<object>();
 
-    /// <summary>Returns the component's status for output. A discovery's status is its targets, whose labels are masked
-    /// because they can contain secrets.</summary>
+    /// <summary>Returns the component's status for the API. If the status is a list of discovered targets, the labels
+    /// that can hold secrets are masked.</summary>
     public static object? ShowStatus(ComponentState component) =>
         component.Status is IReadOnlyList<IReadOnlyDictionary<string, string>> targets
             ? OptionJson.ShowTargets(targets) : component.Status;

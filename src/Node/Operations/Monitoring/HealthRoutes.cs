@@ -5,7 +5,7 @@ namespace Weir.Node.Operations.Monitoring;
 
 /// <summary>Serves <c>/-/ready</c>, <c>/-/healthy</c> and <c>/-/reload</c> like Alloy, and <c>/ready</c> like Promtail
 /// and Loki.</summary>
-/// <param name="unready">Why the node is not ready; "" when it is.</param>
+/// <param name="unready">Returns why the node is not ready, or "" when it is.</param>
 internal sealed class HealthRoutes(
     Func<string> unready, Func<IReadOnlyList<ComponentState>> components,
     Func<CancellationToken, Task<IReadOnlyList<string>>> reload, Func<string?>? spoolTrouble = null) : IAdminRoutes

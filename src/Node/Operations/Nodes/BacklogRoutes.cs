@@ -50,9 +50,11 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     {
         routes.MapPost("/api/v1/lanes/{id}/discard", context => HandleAsync(context, DiscardAsync));
         routes.MapPost("/api/v1/lanes/{id}/move", context => HandleAsync(context, MoveAsync));
-        // Not a parameter of /move: release 0.3.0 would ignore it, and move the backlog to another endpoint.
+        // A separate route, because release 0.3.0 would ignore a new parameter of /move and move the backlog to another
+        // endpoint.
         routes.MapPost("/api/v1/lanes/{id}/tenant", context => HandleAsync(context, MoveTenantAsync));
-        // Not a parameter of /discard: release 0.5.0 would ignore it, and discard all of an orphaned lane.
+        // A separate route, because release 0.5.0 would ignore a new parameter of /discard and discard a whole orphaned
+        // lane.
         routes.MapPost("/api/v1/lanes/{id}/discard-streams", context => HandleAsync(context, DiscardStreamsAsync));
     }
 

@@ -19,7 +19,8 @@ internal sealed record ClusterQuery(
         $"/api/v1/cluster?list={List}&limit={Limit}&offset={Offset}&sort={Sort}")
         + $"&filter={Uri.EscapeDataString(Filter)}&node={Uri.EscapeDataString(Node)}";
 
-    /// <summary>A list can shrink between two requests: an offset past its end gives the last page.</summary>
+    /// <summary>Returns the offset of the page to serve. An offset past the end gives the last page, because a list can
+    /// shrink between requests.</summary>
     public int GetOffset(int matched) => Offset < matched ? Offset : Math.Max(matched - 1, 0) / Limit * Limit;
 
     /// <param name="query">Null if the request has no <c>limit</c>, and therefore gets all rows.</param>

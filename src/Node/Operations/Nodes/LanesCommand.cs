@@ -31,7 +31,7 @@ internal static class LanesCommand
                 Print(cluster.Lanes, cluster.Members, client.Screen);
                 PrintOmitted(cluster, client.Screen);
                 if (client.Screen.Width is not null) PrintStorms(cluster, client.Screen);
-                // Only on a terminal: scripts read each line as a lane.
+                // Explain the column only on a terminal, because scripts read each output line as a lane.
                 if (client.Screen.Width is not null && cluster.Lanes.Any(lane => lane.BacklogFragments > 0))
                     ExplainWaiting(entries: null, client.Screen);
             }
@@ -63,7 +63,7 @@ internal static class LanesCommand
             new Column("refused") { LeftOut = 8 }, new Column("last error") { Wanted = 30 });
         foreach (var lane in lanes)
         {
-            // Scripts read each line as a lane, so they get its storms in the last column.
+            // In a pipe, put log storms in the last column, because scripts read each output line as a lane.
             var storms = screen.Width is null ? DescribeStorms(lane, names) : [];
             var remarks = string.Join("; ", storms.Prepend(lane.LastError).Where(text => text.Length > 0));
             table.Add(
@@ -150,7 +150,8 @@ internal static class LanesCommand
             }
 
             var onlySetAside = parsed.GetValue(setAside);
-            // A node of release 0.3 would ignore the option, and discard all of an orphaned lane.
+            // Check first that streams are set aside. A node of release 0.3 would ignore the option and discard a whole
+            // orphaned lane.
             if (onlySetAside && !(await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token)).Lanes
                 .Any(one => one.Id == lane && one.Partition < 0))
                 throw CreateRefusal(client, $"lane {lane} has no streams that are set aside");

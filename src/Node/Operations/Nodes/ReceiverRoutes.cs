@@ -45,7 +45,7 @@ internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery deliver
         if (!facts.IsFlagged && facts.Test is UrlTest.Accepted or UrlTest.Succeeded) return null;
         if (url.History.IsSuspect(url, url.Lane)) return null;
 
-        // A gateway may need the tenant to route the request.
+        // Send the test with a tenant that the endpoint accepts, because a gateway may need it to route the request.
         var tenant = cluster.Members.All.SelectMany(member => member.State.Lanes)
             .Where(lane => lane.Destination == destination).Select(lane => lane.Tenant)
             .Concat(endpoint.Tenants?.Current.Entries.Keys ?? [])

@@ -49,7 +49,7 @@ internal static class ShardsCommand
             var (id, number) = (shard.Destination, Readable.Count(shard.Shard));
             if (shard.Owner.Length == 0)
             {
-                // Only a shard's owner reports these numbers.
+                // Show the numbers as unknown, because only a shard's owner reports them.
                 table.Add(
                     id, number, new Cell("none", Tone.Bad), Readable.Unknown, Readable.Unknown, Readable.Unknown,
                     Readable.Unknown);

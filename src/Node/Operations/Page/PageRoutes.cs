@@ -103,7 +103,8 @@ internal sealed class PageRoutes : IAdminRoutes
         var root = GetRoot(context);
         var access = RequestCredentials.IsClusterToken(RequestCredentials.GetBearer(request)) ? "assigned"
             : listener.IsUnrestricted ? "unrestricted" : "restricted";
-        // A bare proxy_pass adds no header, but changes Host, which the page compares with its own address.
+        // A plain nginx proxy_pass adds no header, but uses HTTP/1.0. It also changes Host, which the web UI compares
+        // with its own address.
         var isForwarded = ProxyHeaders.Any(request.Headers.ContainsKey) || HttpProtocol.IsHttp10(request.Protocol);
         var directHost = isForwarded ? "" : WebUtility.HtmlEncode(request.Headers.Host.ToString());
         return Encoding.UTF8.GetBytes(new StringBuilder(Encoding.UTF8.GetString(start))

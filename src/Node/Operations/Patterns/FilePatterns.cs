@@ -7,10 +7,11 @@ using Weir.Routing.Expressions.Grouping;
 
 namespace Weir.Node.Operations.Patterns;
 
-/// <summary>Groups the lines of a file, without a node. Ids and stages take a second pass.</summary>
+/// <summary>Groups the lines of a local file into patterns, without a node. Printing ids or measuring a stage reads the
+/// file again.</summary>
 internal sealed class FilePatterns(LogInput input, LogFilter filter, CancellationToken cancel)
 {
-    /// <summary>The rest of a longer line is ignored.</summary>
+    /// <summary>The longest line that is read, in bytes. The rest of a longer line is ignored.</summary>
     private const int LineBytesMax = 4 << 20;
 
     private const int ChunkBytes = 32 << 10;

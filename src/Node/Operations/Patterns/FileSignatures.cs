@@ -16,7 +16,7 @@ internal static class FileSignatures
     {
         [0x1f, 0x8b, ..] => CompressionFormat.Gzip,
         [0x78, 0x01 or 0x9c or 0xda, ..] => CompressionFormat.Zlib,
-        // A line of text may begin with "x^" or "BZh9".
+        // These signatures need further checks, because a line of text may also begin with "x^" or "BZh9".
         [0x78, 0x5e, ..] when !Utf8.IsValid(head) => CompressionFormat.Zlib,
         [0x42, 0x5a, 0x68, _, 0x31, 0x41, 0x59, 0x26, ..] or [0x42, 0x5a, 0x68, _, 0x17, 0x72, ..] =>
             CompressionFormat.Bzip2,

@@ -9,7 +9,7 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Operations.Patterns;
 
 /// <summary>The data that one node's answer is based on.</summary>
-/// <param name="Oldest">The time of its oldest stored line, ns.</param>
+/// <param name="Oldest">The time of the node's oldest stored line, in Unix nanoseconds.</param>
 /// <param name="IsCopy">Whether the node's store has a copy of every line that the node sends.</param>
 internal readonly record struct GroupCoverage(bool HasLines, long Oldest, bool IsCopy);
 
@@ -29,7 +29,7 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
     /// list.</summary>
     protected List<string> Notes { get; } = [];
 
-    /// <summary>The time of the oldest line in any store, ns.</summary>
+    /// <summary>The time of the oldest line in any store, in Unix nanoseconds.</summary>
     protected long Oldest { get; private set; } = long.MaxValue;
 
     protected bool HasStored { get; private set; }
@@ -47,7 +47,8 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
     /// stored.</summary>
     protected List<Member> Uncovered => _hasCentralStore ? _bypassed : [.. _unstored.UnionBy(_bypassed, one => one.Id)];
 
-    /// <summary>The nodes whose store appears to have the lines, but does not receive them.</summary>
+    /// <summary>The nodes that have an embedded store which some lines bypass, so that a result from it can look
+    /// complete although it is not.</summary>
     protected IEnumerable<Member> Misleading =>
         _hasCentralStore || _unstored.Count == 0 ? _bypassed : _bypassed.UnionBy(_idleWriters, one => one.Id);
 

@@ -45,7 +45,7 @@ internal sealed record GroupingRequest(
         var order = asked.ReadOrder();
         var source = asked["source"] switch
         {
-            // A live sample says nothing about a period that is over.
+            // Use only stored lines if the period is over, because a live sample says nothing about it.
             "" or "auto" => order.To < asked.Now ? PatternSource.Store : PatternSource.Auto,
             "store" => PatternSource.Store,
             "live" => PatternSource.Live,

@@ -11,7 +11,7 @@ internal sealed class LogInput : IDisposable
     private readonly Stream _stream;
     private readonly byte[] _head;
     private readonly IFileContent? _content; // null for a pipe, which is read only once
-    private long? _length; // set by the first pass: the file may grow meanwhile
+    private long? _length; // the length at the first read; later reads stop there if the file grows
 
     private LogInput(Stream stream, byte[] head, CompressionFormat? compression)
     {

@@ -102,7 +102,8 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
         // The trend holds stored lines only, and a live sample has no past to compare with.
         var lines = pattern.Trend.Sum(count => (double)count);
         if (previousSeconds == 0 || lines == 0) return "";
-        // The earlier lines of a small pattern may be in "other".
+        // A pattern is new only if it has more lines than "other" had before, because its earlier lines may be counted
+        // there.
         if (pattern.PreviousLines == 0) return lines > table.Other.PreviousLines ? "new" : "";
         return lines >= GrowingLinesMin
             && lines / basis.Seconds >= GrowthFactorMin * (pattern.PreviousLines / previousSeconds) ? "growing" : "";

@@ -78,7 +78,7 @@ internal sealed class PatternsCommand
                 return Task.FromResult(ExitCodes.Misused);
             }
 
-            // In a task, so that Ctrl-C also ends a read from a silent pipe.
+            // Read the file in a separate task, so that Ctrl-C also ends a read that blocks on a pipe.
             return parsed.GetValue(_file) is { } path ? Task.Run(() => ReadFile(parsed, path, cancel), cancel)
                 : _asking.AskAsync(
                     parsed, (client, token) => AskAsync(parsed, client, token), cancel, ExitCodes.Undecided);

@@ -18,7 +18,7 @@ internal sealed class StagePlaces
     /// <summary>The services whose lines take each path. The keys have an empty list of services.</summary>
     private readonly Dictionary<LinePath, HashSet<string>> _services = [];
 
-    /// <summary>Some node runs a Promtail file.</summary>
+    /// <summary>Whether any live node runs a Promtail configuration.</summary>
     public bool HasPromtail { get; init; }
 
     public bool HasAlloy { get; init; }

@@ -134,7 +134,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         using var answer = await CheckedAsync(await http.PostAsync(Locate(path), content, cancel), cancel);
         if (answer.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing))
         {
-            // A large backlog takes several requests, which get the same warning.
+            // Print the warning only once, because a large backlog takes several requests.
             var warning = Readable.Line($"weir: only running nodes were asked: {string.Join("; ", missing)}");
             if (warning != _lastWarning) await errors.WriteLineAsync(warning);
             _lastWarning = warning;
@@ -176,7 +176,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 };
             }
 
-            // The commands in a 403 describe a token's rights, and are not suggestions to run.
+            // Add the caller's options to suggested commands, except in a 403, where commands only describe a token's
+            // rights.
             if (answer.StatusCode != HttpStatusCode.Forbidden)
             {
                 var commands = ErrorResponse.FindCommands(answer) ?? OlderResponses.ListCommands(text);

@@ -38,7 +38,7 @@ internal static class AdminConnection
     private static SocketsHttpHandler CreateHandler(bool hasLocalToken, bool hasPassword)
     {
         var handler = Dialer.CreateHandler();
-        handler.UseProxy = !hasLocalToken; // that token must not leave this host
+        handler.UseProxy = !hasLocalToken; // the local token must not leave this host
         handler.AllowAutoRedirect = !hasPassword; // a redirect drops Authorization but would forward the token header
         return handler;
     }

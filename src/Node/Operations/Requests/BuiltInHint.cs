@@ -31,7 +31,7 @@ internal static class BuiltInHint
         }
         catch (AdminRefusalException)
         {
-            // A reader token cannot see the configuration, and its holder does not edit it.
+            // Print no hint. A read-only token cannot see the configuration, and its holder does not edit it.
         }
     }
 }

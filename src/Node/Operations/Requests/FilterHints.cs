@@ -4,10 +4,10 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>The part of the list of services that hints need.</summary>
+/// <summary>The fields of the service list response that filter hints need.</summary>
 internal sealed record KnownServices(IReadOnlyList<KnownService> Services);
 
-/// <summary>The part of the counts that hints need.</summary>
+/// <summary>The fields of the line counts response that filter hints need.</summary>
 internal sealed record KnownLabels(IReadOnlyList<KnownLabel> Labels);
 
 /// <summary>The part of a search result that hints need.</summary>
@@ -68,7 +68,7 @@ internal static class FilterHints
         catch (Exception failure)
             when (failure is OperationCanceledException or AdminRefusalException or HttpRequestException)
         {
-            return null; // the result does not depend on a hint
+            return null; // hints are optional, so ignore the failure
         }
     }
 

@@ -24,7 +24,8 @@ internal static class FleetLanes
 
         bool IsOtherWriter(Member member) => member.IsWriter && member.Id != cluster.Self.Id;
 
-        // A node's regular state has only its largest lanes. They are used if it does not answer.
+        // Asks a node for all its lanes. If it does not answer, its published state is used, which has only the largest
+        // lanes.
         async Task<NodeState> ReadAsync(Member member, int rank)
         {
             var hasMore = member.State.LanesOmitted > 0 || IsOtherWriter(member);

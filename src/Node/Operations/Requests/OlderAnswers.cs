@@ -28,7 +28,8 @@ internal static class OlderAnswers
         _ => answer,
     };
 
-    /// <summary>A node of 0.3.0 adds all signals together.</summary>
+    /// <summary>Presents the totals of a node of 0.3.0 as lines, because that release does not separate the
+    /// signals.</summary>
     private static SignalTraffic CountAsLines(ClusterOverview overview) =>
         new("lines", overview.Rates.ReadLines, overview.Rates.DeliveredLines, overview.Waiting.Lines);
 

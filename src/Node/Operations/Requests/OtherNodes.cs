@@ -62,7 +62,7 @@ internal sealed class OtherNodes(IReadOnlyList<ServiceUnit> units)
             var unit = await ServiceUnit.ShowAsync(name);
             unit = await ServiceWait.UntilRunningAsync(unit, ServiceWait.TimeMax, cancel);
             var address = GetAddress(unit);
-            // The caller's token belongs to the first node.
+            // Use this unit's own token, because the caller's token belongs to the first node.
             using var http = new HttpClient(new ServiceHandler(unit, address, usesToken: true));
             http.BaseAddress = address;
             var screen = first.Screen with { Caller = new(FormatAddress(address), null, null) };

@@ -42,7 +42,7 @@ internal static class ProgressEvents
         var name = "";
         while (await events.ReadLineAsync(cancel) is { } line)
         {
-            // An older node ignores the parameter, and sends only the report.
+            // An older node ignores progress=true, and sends the report as plain JSON.
             if (line.StartsWith('{')) return Encoding.UTF8.GetBytes(line + await events.ReadToEndAsync(cancel));
             if (line.StartsWith(EventPrefix, StringComparison.Ordinal)) name = line[EventPrefix.Length..];
             if (!line.StartsWith(DataPrefix, StringComparison.Ordinal)) continue;

@@ -12,13 +12,14 @@ namespace Weir.Node.Operations.Search;
 /// nanoseconds.</param>
 internal sealed class BacklogPatterns(ISpool spool, NodeDelivery delivery, PatternScan patterns, long copiedFrom)
 {
-    // The minimum compressed size and age of a backlog. Below them, a live sample shows the volume better.
+    // The backlog is scanned only from this compressed size and age on, or in a storm. Otherwise a live sample shows
+    // the volume better.
     private const long BytesMin = 64 * 1024;
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(2);
 
     public long Lines { get; private set; }
 
-    /// <summary>The time of the oldest line, ns.</summary>
+    /// <summary>The time of the oldest backlog line that was scanned, in Unix nanoseconds.</summary>
     public long Oldest { get; private set; } = long.MaxValue;
 
     public Task ReadAsync(CancellationToken cancel)

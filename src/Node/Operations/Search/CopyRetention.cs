@@ -69,10 +69,11 @@ internal sealed partial record CopyRetention(
     {
         var mayMeanMonths = Age < Day && Minutes().IsMatch(Written?.Value ?? "");
         if (!mayMeanMonths || oldest >= UnixNanoseconds.Of(now - Day)) return this;
-        // A deadline that is more than a day away was set by a wrong clock.
+        // Keep the recorded deadline for this retention, unless it is more than a day away, which means that the clock
+        // was wrong.
         if (previous?.Age == Age && previous.AppliesAt <= now + Day) return previous with { Written = Written };
 
-        // Without a record, all lines are kept during the wait.
+        // If no earlier retention was recorded, keep all stored lines until the new one applies.
         var former = previous?.GetAge(now) ?? now + Day - UnixNanoseconds.ToTime(oldest);
         return former <= Day ? this : this with { Former = former, AppliesAt = now + Day };
     }
@@ -85,7 +86,8 @@ internal sealed partial record CopyRetention(
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // A full disk must not stop the node. The wait then begins again at the next start.
+            // A full disk must not stop the node. The one-day delay of a lower retention then restarts at the next
+            // start.
         }
     }
 

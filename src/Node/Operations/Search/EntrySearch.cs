@@ -57,7 +57,7 @@ internal sealed class EntrySearch(FleetSearch fleet, SearchLines search, TimePro
                 || time.GetElapsedTime(started) > SearchLimits.TimeMax / 4)
                 return Describe(hasMore, reach with { Missing = [.. neighbours.Missing] });
 
-            // The last instant may have more matches, so it is searched again.
+            // Continue from the last match's timestamp inclusively, because more matches may share it.
             if (order.IsForward) order.From = _lastMatch!.Value;
             else order.To = _lastMatch!.Value + 1;
             order.Limit = Math.Min(search.Limit - _entries.Count + EntryJoiner.LinesMax, SearchLimits.LinesMax);

@@ -13,8 +13,8 @@ namespace Weir.Node.Operations.Search;
 /// <summary>The entries of one kind of error on one node. Nodes exchange it as JSON.</summary>
 internal sealed class ErrorKind
 {
-    /// <summary>Entries that span more time than this are not a first read of old lines. Their program has a wrong
-    /// clock.</summary>
+    /// <summary>The longest time span of a kind's entries that counts as a first read of old lines. Over a longer span,
+    /// old times in the text mean that the program's clock is wrong.</summary>
     private const long FirstReadMax = 300 * UnixNanoseconds.PerSecond;
 
     public string Id { get; set; } = "";
@@ -26,7 +26,8 @@ internal sealed class ErrorKind
     /// ones.</summary>
     public string? FormerId { get; set; }
 
-    /// <summary>From <see cref="ServiceName.FindFormer"/>.</summary>
+    /// <summary>The service name that releases up to 0.8.0 used for these entries, or null if it is unchanged. See
+    /// <see cref="ServiceName.FindFormer"/>.</summary>
     public string? FormerService { get; set; }
 
     /// <summary>From <see cref="ServiceIdentity.FindFormerWorkload"/>, for the latest entry.</summary>
@@ -36,7 +37,8 @@ internal sealed class ErrorKind
     /// others.</summary>
     public string? Words { get; set; }
 
-    /// <summary>From <see cref="Wording.FormatMarks"/>.</summary>
+    /// <summary>The error's cause and path kind, as <see cref="Wording.FormatMarks"/> serialises them. Null if it has
+    /// neither.</summary>
     public string? Marks { get; set; }
 
     public string Tenant { get; set; } = "";
@@ -154,7 +156,7 @@ internal sealed record ErrorOrigin(string Host, string Project, string Container
 
 /// <summary>The errors of one node.</summary>
 /// <param name="Unlisted">The number of entries in the period whose kinds were omitted because of a limit.</param>
-/// <param name="Oldest">The time of the oldest stored line of the tenant, ns.</param>
+/// <param name="Oldest">The time of the tenant's oldest stored line, in Unix nanoseconds.</param>
 /// <param name="IsCopy">Whether the store has a copy of every line that the node sends.</param>
 /// <param name="HasWholeHistory">False from a node before 0.10.0, which reads only the history that was requested.
 /// </param>
@@ -193,7 +195,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     public static bool IsValid(GroupErrors request) =>
         request is { SampleSeconds: >= 0 and <= PatternScan.SampleSecondsMax, HistoryFrom: >= 0 };
 
-    /// <returns>The length of a bucket of the trend, ns.</returns>
+    /// <returns>The length of one trend bucket, in nanoseconds.</returns>
     public static long GetStep(long from, long to) => (Math.Max(from, to) - from) / PatternScan.TrendBuckets + 1;
 
     /// <returns>The start of the earlier time span that the period is compared with, in Unix nanoseconds.</returns>

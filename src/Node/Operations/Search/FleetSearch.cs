@@ -173,7 +173,8 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
                 else (isSelected ? missing : silentWriters).Add(error);
             }
         });
-        // A node with a store of its own does not depend on a writer for its delivered lines.
+        // Report unreachable writers only if a selected node has no store of its own, because a writer may hold its
+        // delivered lines.
         if (ownStores < nodes.Count) missing.AddRange(silentWriters);
         if (roster.Heard.Count == 0) missing.Add("this node is still starting: try again");
         missing = [.. missing.Distinct().Order(StringComparer.Ordinal)];

@@ -87,8 +87,8 @@ internal static class FoundEntries
     private static LineLevel? GetStatedLevel(FoundLine line) =>
         line.CutBytes > 0 ? line.Level : DetectedLevel.FindStated(line.Stream, line.Fields);
 
-    /// <summary>Finds each match among the stored lines. A stage may have changed its text, and a line that is a
-    /// whole entry was not fetched again.</summary>
+    /// <summary>Finds each match among the fetched neighbouring lines, by text or else by timestamp, because a query
+    /// stage may have changed its text. A match that is not found is added.</summary>
     /// <returns>All lines, oldest first, each with the number of its match or -1.</returns>
     private static IOrderedEnumerable<(FoundLine Stored, int Number)> Pair(
         List<FoundLine> matches, IEnumerable<int> numbers, List<FoundLine> stored)

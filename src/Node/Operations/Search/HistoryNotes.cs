@@ -11,7 +11,8 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     private const int NotesMax = 5;
 
     private readonly List<string> _evicted = [];
-    private readonly SortedDictionary<uint, int> _expired = []; // the number of nodes for each age limit of the copy
+    // The number of nodes by --store.copy retention, in seconds.
+    private readonly SortedDictionary<uint, int> _expired = [];
     private readonly List<(string Node, StoreGap Gap)> _gaps = [];
     private int _nodes;
     private int _younger;
@@ -28,13 +29,13 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
         _hasMatches |= part.Lines?.Count > 0;
         if (SelectsService && part.HasStore && !part.HasScopes && part.Lines?.Count == 0) _withoutWorkloads++;
         var gaps = part.Gaps?.OfType<StoreGap>().Take(StoreGaps.GapsMax).ToList() ?? [];
-        // Where the store is the endpoint, there is no other place that has earlier lines.
+        // If the store is the endpoint, omit the gap before its first line, because no other place has earlier lines.
         if (part.Feed?.IsEndpoint == true) gaps.RemoveAll(gap => gap.From <= 0);
         _hasEndpointStore |= part.Feed?.IsEndpoint == true;
         _gaps.AddRange(gaps.Select(gap => (node, gap)));
         var seconds = part.ExpiresAfterSeconds;
         if (part.History?.IsValid() == true) _evicted.Add(part.History.Describe(node));
-        else if (gaps.Exists(gap => gap.From <= 0)) return; // the copy is younger than its age limit
+        else if (gaps.Exists(gap => gap.From <= 0)) return; // the gap is reported instead: the copy started recently
         else if (seconds > 0) _expired[seconds] = _expired.GetValueOrDefault(seconds) + 1;
         else if (part.BeginsLater) _younger++;
     }
@@ -42,7 +43,7 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     public List<string> List()
     {
         List<string> notes = [.. _evicted.Order(StringComparer.Ordinal).Take(NotesMax)];
-        // A search without a start asks for whatever is kept, so its matches need no explanation.
+        // Mention the retention only if the search has a start time or found nothing.
         if (hasStart || !_hasMatches) notes.AddRange(_expired.Take(NotesMax).Select(DescribeExpiry));
         if (_younger > 0 && !_hasMatches) notes.Add($"All stored lines{Locate(_younger)} are newer than this period.");
         var gaps = _gaps.FindAll(known => known.Gap.From > 0 || hasStart || !_hasMatches);

@@ -26,7 +26,7 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
 
     private readonly SeenLines _seen = new();
 
-    /// <summary>Print new lines only, as <c>-n 0</c> asks.</summary>
+    /// <summary>Whether to print only new lines, as with <c>-n 0</c>.</summary>
     public bool SkipsStored { get; init; }
 
     /// <param name="search">The API path, with its query, that returns the latest stored lines.</param>

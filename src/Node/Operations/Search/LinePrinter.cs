@@ -120,7 +120,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
 
     private (string Name, string? Scope) Identify(LineAnswer line)
     {
-        // A node before 0.10.0 sends no identity.
+        // Derive the name and scope from the labels if a node before 0.10.0 has not sent them.
         var identified = line.DisplayName is null ? line.Identify(_identities) : line;
         return (identified.DisplayName!, identified.Scope);
     }
@@ -130,7 +130,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         var (name, scope) = Identify(line);
         _names.Add(name, scope);
         var service = _names.Format(name, scope);
-        // The replicas of a workload differ in the end of their pod's name.
+        // Append the last part of the pod's name, which tells the replicas of a workload apart.
         var pod = line.Pod;
         if (pod is not null && pod != name) service += $" {pod[(pod.LastIndexOf('-') + 1)..]}";
         return string.IsNullOrEmpty(line.Source) || line.Source == name ? service : $"{service} {line.Source}";

@@ -73,7 +73,8 @@ internal sealed class LiveSample(NodeDelivery delivery, LineQuery query, TimePro
         }
     }
 
-    /// <summary>Runs on the committer's loop, so it only copies the bytes.</summary>
+    /// <summary>Queues a committed fragment for the sample. It runs on the committer's loop, so it only copies the
+    /// bytes.</summary>
     private void Enqueue(Fragment fragment)
     {
         var destination = fragment.Key.Destination;

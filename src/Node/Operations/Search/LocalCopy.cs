@@ -30,14 +30,15 @@ internal sealed class LocalCopy : IAsyncDisposable
     /// <summary>Copying stops below this many free bytes, which leaves the rest of the disk to the spool.</summary>
     public const long DiskFreeMin = 256L << 20;
 
-    // Small fragments have extra room, so that a storm does not displace the lines of quiet services.
+    // Fragments up to this size may exceed the queue's limit by SmallReserveBytes, so that a log storm does not
+    // displace quiet services.
     private const int SmallBytesMax = 16 << 10;
     private const int SmallReserveBytes = 4 << 20;
 
     private static readonly TimeSpan ExpireEvery = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan SkipShownFor = TimeSpan.FromHours(1);
 
-    // A null item requests the removal of expired lines.
+    // The queue of fragments to store. A null item requests the removal of expired lines.
     private readonly Channel<Piece?> _waiting = Channel.CreateUnbounded<Piece?>(new() { SingleReader = true });
     private readonly LabelSets _labelSets = new();
     private readonly SeenLines _seen = new();
@@ -104,7 +105,8 @@ internal sealed class LocalCopy : IAsyncDisposable
         _stop.Dispose();
     }
 
-    /// <summary>Runs on the committer's loop, so it only copies the bytes.</summary>
+    /// <summary>Queues a committed fragment for the store. It runs on the committer's loop, so it only copies the
+    /// bytes.</summary>
     private void Take(Fragment fragment)
     {
         if (!LogFragments.HasLines(fragment.Key.Destination)) return;

@@ -32,7 +32,7 @@ internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, Lab
     /// <summary>Whether the limit of requests to an older node has been reached, so that the search must end.</summary>
     public bool IsExhausted { get; private set; }
 
-    /// <param name="matches">The nearest first.</param>
+    /// <param name="matches">The matching lines, in the order of the search.</param>
     public async Task<NearestLines> FindAsync(IReadOnlyList<FoundLine> matches, CancellationToken late)
     {
         var lines = new NearestLines(SearchLimits.LinesMax, search.IsForward);

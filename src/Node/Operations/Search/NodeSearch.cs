@@ -23,10 +23,10 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
 
     public Func<IReadOnlyList<ComponentState>> ListComponents { get; init; } = () => [];
 
-    /// <summary>Null without a store.</summary>
+    /// <summary>Reports which of the node's lines reach its embedded store. Null if it has no store.</summary>
     public StoreCoverage? Coverage { get; init; }
 
-    /// <summary>Null without a store.</summary>
+    /// <summary>The periods whose lines were not stored. Null if the node has no embedded store.</summary>
     public StoreGaps? Gaps { get; init; }
 
     /// <summary>How long the local copy keeps lines; null without one.</summary>

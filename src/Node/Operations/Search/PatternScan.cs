@@ -8,7 +8,7 @@ namespace Weir.Node.Operations.Search;
 
 /// <summary>The patterns of one node.</summary>
 /// <param name="Effect">Null unless a stage was measured. The patterns are then those that it matches.</param>
-/// <param name="Oldest">The time of the oldest stored line, ns.</param>
+/// <param name="Oldest">The time of the oldest line in the store or the scanned backlog, in Unix nanoseconds.</param>
 /// <param name="IsCopy">Whether the store has a copy of every line that the node sends.</param>
 /// <param name="Scale">Above 1 if a live sample skipped lines.</param>
 /// <param name="Paths">Null unless a stage was measured, and from nodes before 0.5.0.</param>

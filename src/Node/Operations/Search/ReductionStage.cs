@@ -11,7 +11,7 @@ internal sealed record ReductionStage(string Id, string Expression, double Keep)
 {
     public string Reason => $"pattern_{Id}";
 
-    // Alloy needs a label matcher. This one also accepts streams without the label.
+    // The selector for stage.match. Alloy requires a label matcher, so this uses one that every stream passes.
     private string Selector => $"{{job=~\".*\"}} |~ {Quote(Expression)}";
 
     private string Rate => Keep.ToString("0.###############", CultureInfo.InvariantCulture);

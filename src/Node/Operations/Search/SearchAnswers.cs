@@ -125,7 +125,8 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
     public static List<ServiceCount> ListOf(LineCounts counts) =>
         Merge(counts.Services.Select(count => new ServiceCount(count.Service.Name, count.Service.Scope, count.Lines)));
 
-    /// <summary>A node before 0.10.0 counts only by label.</summary>
+    /// <summary>Derives the counts by service from the label counts, for a node before 0.10.0, which sends only
+    /// those.</summary>
     public static IEnumerable<ServiceCount> ReadOlder(IEnumerable<LabelCount> labels) => labels
         .Where(label => label.Name == ServiceName.Name).Select(label => new ServiceCount(label.Value, "", label.Lines));
 }
@@ -139,7 +140,8 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
 /// the hosts of a request.</param>
 /// <param name="HasEntries">False from an older node, which cannot find the neighbours of lines.</param>
 /// <param name="HasErrorKinds">False from an older node, which reads <c>error_kind=ID</c> as a field.</param>
-/// <param name="Feed">Null without a store, and from an older node.</param>
+/// <param name="Feed">Which lines reach the node's embedded store. Null if it has no store, and from an older
+/// node.</param>
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
 /// <param name="ExpiresAfterSeconds">The age limit of the node's local copy if lines of the period have expired,
 /// otherwise 0.</param>

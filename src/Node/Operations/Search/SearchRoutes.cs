@@ -18,7 +18,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
 
     private const long Minute = 60 * UnixNanoseconds.PerSecond;
 
-    /// <summary>Lengths of a bucket, in seconds; longer ones are whole days.</summary>
+    /// <summary>The bucket lengths for line counts, in seconds. Longer buckets are whole days.</summary>
     private static readonly int[] Steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 43200];
 
     public void Map(IEndpointRouteBuilder routes)
@@ -93,7 +93,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
         var at = asked.ReadTime("at") ?? throw new InvalidDataException("at is missing: pass the timestamp of a line");
         var (filter, lines) = (SourceOf(asked["stream"]), asked.ReadNumber("lines", 5, SearchLimits.ContextMax));
         var readsEntries = asked.ReadFlag("entries");
-        if (readsEntries) lines++; // the entry of the instant may have lines on both sides
+        if (readsEntries) lines++; // one more, because the entry at this timestamp may extend to both sides
         Task<LinesAnswer> ReadAsync(long from, long to, int limit) => fleet.FindAsync(new SearchLines
         {
             Filter = filter, Tenant = asked["tenant"], From = from, To = to, Limit = limit, IsForward = from >= at,

@@ -65,8 +65,8 @@ internal readonly partial record struct SearchTime(long Nanoseconds, SearchTimeK
             ? TimeZoneInfo.CreateCustomTimeZone(name, at.Offset, name, name)
         : TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
 
-    /// <summary>The number of digits tells the unit. A short number is more likely a duration without its unit, or a
-    /// date without dashes, than a time before 1973.</summary>
+    /// <summary>Parses a Unix timestamp, and infers its unit from the number of digits. Returns null below nine digits
+    /// (before 1973), because such a number is more likely a duration or a date without dashes.</summary>
     private static SearchTime? ParseEpoch(decimal number, int digits)
     {
         var unit = digits switch { <= 11 => 1_000_000_000, <= 14 => 1_000_000, <= 17 => 1000, _ => 1 };

@@ -30,7 +30,7 @@ internal sealed class SeenLines
     /// <returns>False if the line was seen before.</returns>
     public bool TryAdd(ulong stream, long timestamp, ReadOnlySpan<byte> line)
     {
-        // The odd factor spreads the bits of times that are close.
+        // Multiplying by this odd constant spreads the bits of close timestamps.
         var hash = TableHash.Of(line, stream) ^ unchecked((ulong)timestamp * 0x9E3779B97F4A7C15);
         if (_older.Contains(hash) || !_newer.Add(hash)) return false;
         if (_newer.Count < LinesMin) return true;

@@ -48,7 +48,8 @@ internal sealed class StoreCoverage(
         var components = listComponents();
         var sources = LinePaths.Find(components, sent).GroupBy(path => path.Source, path => path.Destination);
         if (sources.Any(destinations => !stored.Overlaps(destinations))) return true;
-        // A source with a path to the store can still lose whole services to the rules on that path.
+        // Relabel or drop rules on the way to the store can still keep whole services out, so check that the store has
+        // each one.
         var forking = FindForking(components, stored);
         if (forking.Count == 0) return false;
         var services = store.Catalog.ListStreams().Rows.Select(stream => ServiceName.Of(stream.Labels));

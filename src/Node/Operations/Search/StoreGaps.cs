@@ -33,8 +33,8 @@ internal sealed class StoreGaps
     /// <summary>Gaps that are closer together than this are merged.</summary>
     private const long DistanceMin = 60 * UnixNanoseconds.PerSecond;
 
-    /// <summary>If the store got no line for this long before the copy was enabled, it had stopped being the endpoint,
-    /// and that time is a gap.</summary>
+    /// <summary>If the store got no line for this long (in nanoseconds) before the copy was enabled, that idle time is
+    /// recorded as a gap.</summary>
     private const long IdleMin = 600 * UnixNanoseconds.PerSecond;
 
     private readonly Lock _gate = new();
@@ -72,7 +72,7 @@ internal sealed class StoreGaps
     {
         lock (_gate)
         {
-            // The beginning of the copy has its own message, so it stays apart.
+            // Merge with a nearby gap, except the one before the copy began (From is 0), which has its own message.
             var near = _gaps.FindIndex(
                 gap => gap.From > 0 && from - gap.To < DistanceMin && gap.From - to < DistanceMin);
             if (near >= 0) _gaps[near] = new StoreGap(Math.Min(from, _gaps[near].From), Math.Max(to, _gaps[near].To));

@@ -105,7 +105,7 @@ internal sealed class DropRules(SeriesQuery query)
         const string Parts = "(_bucket|_sum|_count)";
         var names = string.Join('|', families.Select(Escape));
         if (names == expression && families.Count == 1) return $"{names}{Parts}?";
-        // The parentheses keep flags such as (?i) to the original expression.
+        // The parentheses limit flags such as (?i) to the original expression.
         return $"({expression})|({names}){Parts}";
     }
 

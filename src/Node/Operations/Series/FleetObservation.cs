@@ -48,7 +48,8 @@ internal sealed class FleetObservation(
         }
     }
 
-    /// <summary>A node that has left on purpose sends no series, so it is not missing.</summary>
+    /// <summary>Creates an observer for each node, except those that have left on purpose, because they send no
+    /// series.</summary>
     private static List<Observer> CreateObservers(IReadOnlyList<Member> members, NodeNames names) =>
     [
         .. from member in members

@@ -27,8 +27,9 @@ internal static class RulePlaces
                 FreeLabel = FindFreeLabel(components),
                 IsDropping = destination.Component is RemoteWriteComponent { IsDroppingSeries: true },
             };
-            // In a fleet, hosts need no endpoint block, and writers warn about write_relabel_config. But where such
-            // rules exist they may rename metrics, so the new rule must follow them.
+            // Put the rule in the endpoint blocks on a standalone node, or if they already have write_relabel_config
+            // rules, which may rename metrics. Otherwise avoid them, because hosts need no endpoints and writers warn
+            // about such rules.
             var hasRules = options.Endpoints.Any(endpoint => endpoint.WriteRelabelRules.Count > 0);
             if (hasRules || (isStandalone && options.Endpoints.Count > 0)) place.Kind = RulePlace.Types.Kind.Endpoints;
             else if (senders.Count > 0 && senders.TrueForAll(IsOwnRelabel)) place.Kind = RulePlace.Types.Kind.Senders;

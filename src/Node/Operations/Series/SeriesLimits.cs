@@ -23,7 +23,8 @@ internal static class SeriesLimits
     /// <summary>The maximum number of targets or nodes that one list names.</summary>
     public const int NamedMax = 20;
 
-    /// <summary>The merged counts of all nodes may be this many times as large as those of one.</summary>
+    /// <summary>The factor by which the merged series counts of all nodes may exceed the size limits of one
+    /// node.</summary>
     public const int FleetScale = 16;
 
     /// <summary>Requests in a row that a node may fail before it counts as missing.</summary>

@@ -15,7 +15,8 @@ internal enum SeriesGrouping { Metric, Tenant, Node, Label }
 internal sealed record SeriesQuery(
     string By, string Metric, GoRegex? Drop, IReadOnlyList<string> Tenants, int Limit, int Seconds)
 {
-    /// <summary>Marks a label that has the name of a grouping, such as Kubernetes' <c>node</c>.</summary>
+    /// <summary>The prefix that forces grouping by a label whose name is also a built-in grouping, as in
+    /// <c>label:node</c>.</summary>
     private const string LabelPrefix = "label:";
 
     /// <summary>The text of <see cref="Drop"/>.</summary>
@@ -77,7 +78,7 @@ internal sealed record SeriesQuery(
             ByLabel = Grouping == SeriesGrouping.Label ? Label : "",
             CountsLabels = Drop is null,
         };
-        // A host does not know which tenant a writer gives to series that have none.
+        // Also request series without a tenant, because a host does not know which tenant the writer gives them.
         if (Tenants.Count > 0) order.Tenants.Add(Tenants.Append(""));
         return order;
     }

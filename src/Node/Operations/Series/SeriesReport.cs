@@ -93,7 +93,8 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
     private bool IsAccepted(Member node, string tenant) =>
         !fleet.IsWriter || HostRights.IsEnrolledFor(node.State, tenant);
 
-    /// <summary>Series that have no tenant on their host get that of the writers' endpoint.</summary>
+    /// <summary>Returns the tenant under which a node's series are stored. Those without one get the tenant of the
+    /// writers' endpoint.</summary>
     private string ResolveTenant(Member node, SeriesGroupPart sent)
     {
         if (sent.Tenant.Length > 0 || node.IsWriter || !fleet.IsWriter) return sent.Tenant;

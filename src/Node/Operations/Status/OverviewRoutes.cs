@@ -60,7 +60,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         var now = time.GetUtcNow();
         var ledger = await new ClusterLedger(cluster).ReadAsync(
             SinceParameter.HourOf(now - oldest), LedgerGrouping.Source, CancellationToken.None);
-        // The ledger counts whole hours, but a new node may have started within the first one.
+        // Start no earlier than the first node began to count, because the ledger's period begins at a whole hour.
         var since = ledger.Began > ledger.Since && ledger.Began < now ? ledger.Began : ledger.Since;
         var departed = cluster.Members.Inventory?.ListDeparted(since) ?? [];
         return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))])

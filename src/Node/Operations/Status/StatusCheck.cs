@@ -13,8 +13,8 @@ internal sealed class StatusCheck(ProblemLevel failsFrom, TimeProvider time)
     /// journal.</summary>
     private static readonly TimeSpan SettleWithin = TimeSpan.FromSeconds(30);
 
-    /// <summary>The further wait for problems to clear. A host's first report still has the failures from when the
-    /// writer was down.</summary>
+    /// <summary>How long to wait for problems to clear after the nodes have reconnected. A host's first report still
+    /// has the failures from when the writer was down.</summary>
     private static readonly TimeSpan RecoverWithin = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);

@@ -16,7 +16,7 @@ namespace Weir.Node.Operations.Status;
 /// secrets.</summary>
 internal static class SupportCommand
 {
-    // The node masks credentials in these responses.
+    // The files of the support bundle, and the API route for each. The node masks credentials in these responses.
     private static readonly (string File, string Path)[] Answers =
     [
         ("overview.json", NodeAnswers.OverviewPath), ("cluster.json", "/api/v1/cluster"),
@@ -69,7 +69,7 @@ internal static class SupportCommand
             }
             catch (AdminRefusalException refused)
             {
-                // An incomplete bundle is more useful than none.
+                // Store the error in place of the response, because an incomplete bundle is more useful than none.
                 parts.Add((file, refused.Message));
             }
         }

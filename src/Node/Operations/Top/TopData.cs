@@ -21,7 +21,8 @@ internal sealed record TopData(
     public NodeNames Names => field ??= Cluster.Page is { } page
         ? new NodeNames(page.Names.Select(node => (node.Key, node.Value, true))) : AdminClient.NamesOf(Cluster.Members);
 
-    /// <summary>False just after a change of view, while the answer still has the rows of another list.</summary>
+    /// <summary>Whether the last response has this view's rows. False just after a change of view, until the next
+    /// response.</summary>
     public bool HasRowsOf(TopView view) => Cluster.Page is null || Query?.List == TopPaging.GetList(view);
 
     public double GetRate(string destination) => Cluster.Page?.BytesPerSecond.GetValueOrDefault(destination)

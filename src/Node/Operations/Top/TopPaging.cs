@@ -2,8 +2,8 @@ using Weir.Node.Operations.Nodes;
 
 namespace Weir.Node.Operations.Top;
 
-/// <summary>The node filters, sorts and pages a list that is longer than one page. <c>weir top</c> filters and sorts a
-/// shorter list itself, without a request.</summary>
+/// <summary>Decides how <c>weir top</c> pages its lists. The node filters, sorts and pages a list that is longer than
+/// one page, and the command handles a shorter one locally.</summary>
 internal static class TopPaging
 {
     /// <summary>Rows on a page: several screens, and about 100 KB of JSON.</summary>

@@ -25,7 +25,7 @@ internal sealed class TopPicture(AdminClient client, Signal changed)
         var data = _data;
         var before = (State.View, TopPaging.CreateQuery(State, data));
         State.Press(key);
-        // Only the rows of the current view and page are read.
+        // Request new data at once if the view or the page has changed, because only its rows were fetched.
         if ((State.View, TopPaging.CreateQuery(State, data)) != before) _wanted.Set();
     }
 

@@ -80,7 +80,7 @@ internal sealed class ApplyCommand(ConfigCommand.Review review)
         return await ConfigCommand.ChangeAsync(client, "apply", change with { Files = new(revision.Files) }, cancel);
     }
 
-    /// <returns>Null after printing the error.</returns>
+    /// <returns>The requested change, or null if a flag is invalid. The error has then been printed.</returns>
     private ConfigChange? ReadFlags(ParseResult parsed, TextWriter errors)
     {
         try

@@ -61,7 +61,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         {
             _consent = files.ReadConsent();
             _loaded = _good = files.ReadGood();
-            // The host may require signatures since it stored the file.
+            // Check the stored revision again, because signatures may have become required after it was stored.
             if (FindRejection(_good) is { } rejection) AbandonStored(rejection);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
@@ -150,7 +150,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         while (true)
         {
             await AwaitOrderAsync(node, stop);
-            var superseded = new CancellationTokenSource(); // has no timer, and an order may still cancel it
+            var superseded = new CancellationTokenSource(); // not disposed: a later order may still cancel it
             RunRevision order;
             bool isRetry;
             lock (_gate)
@@ -233,7 +233,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
             () => LoadAsync(node, _good, cancel), expectsData, cancel);
         await files.StoreLeftoversAsync(node.Trial.ListLeftovers());
         if (fault is not null) return fault;
-        // Without a trial, another canary would prove no more than this one.
+        // Without a trial, report that this host had lines, so that the rollout does not wait for another canary.
         _hadLines = !hasTrial || node.Trial.ReadTraffic().SpooledLines > before.SpooledLines;
         await KeepAsync(order, order.ConsentMs <= 0 || forecast.HasLines ? null : isChanged ? new(before) : _watch);
         return null;
@@ -248,7 +248,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
 
     private async Task KeepAsync(RunRevision order, DropWatch? watch)
     {
-        _consent.NoteRun(_good); // version 0.4.0 did not record the running revision
+        _consent.NoteRun(_good); // record the previous revision too, because version 0.4.0 did not
         _consent.NoteRun(order);
         await files.StoreConsentAsync(_consent);
         if (watch is { IsOver: false }) await files.MarkUntestedAsync();

@@ -41,7 +41,7 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
             {
                 var (status, rollout) = await PollAsync(started, cancel);
                 if (rollout is { IsPaused: true, Pauses: [.., { Author: "" } pause] }
-                    && started.Pauses?.Contains(pause) != true) // after a resume, a writer may still show that pause
+                    && started.Pauses?.Contains(pause) != true) // ignore a pause that was already resumed
                     return Finish(started, rollout, status);
                 if (rollout.State == RolloutEntry.Running) runningAt = time.GetTimestamp();
                 else if (!status.Counts.Keys.Any(state => state is HostRevision.Pending or HostRevision.Trial)

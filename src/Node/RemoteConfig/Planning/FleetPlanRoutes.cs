@@ -56,7 +56,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         var hosts = members.ConvertAll(one => (Member: one, Row: Classify(one, names.Of(one.Id), current, candidate)));
         foreach (var (_, row) in hosts.Where(host => host.Row.Outcome != PlanOutcome.Changes)) summary.Add(row);
 
-        // The files take turns, so that the sample covers each of them.
+        // Interleave the hosts of different files, so that the sampled hosts cover every file.
         var affected = hosts.Where(host => host.Row.Outcome == PlanOutcome.Changes).Shuffle()
             .GroupBy(host => host.Row.File).SelectMany(same => same.Index()).OrderBy(one => one.Index)
             .Select(one => one.Item).ToList();
@@ -89,7 +89,8 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         var outcome = host.State switch
         {
             _ when !host.IsLive => PlanOutcome.Offline,
-            // Only a linked host has an age. Any other may be restarting, with other flags or a newer release.
+            // An unmanaged host without a link (its age is zero) counts as offline: it may be restarting with other
+            // flags or a newer release.
             { Managed: null } when host.Age == TimeSpan.Zero => PlanOutcome.Offline,
             { SupportsRevisions: false } => PlanOutcome.Older,
             { Managed: null } => PlanOutcome.Unmanaged,

@@ -47,7 +47,8 @@ internal sealed class OutputTally
         }
         Streams.Add(stream);
 
-        // The hash of a string has a random seed in each process, so the receiver cannot test guesses against it.
+        // Masks a value, and appends a hash so that masked values stay distinct. The hash is seeded randomly in each
+        // process, so the writer cannot test guesses against it.
         string Hide(string text) => TextTable.Shorten(mask(text), PlanLimits.ValueLengthMax) is var shown
             && shown != text ? $"{shown}{HashSeparator}{text.GetHashCode(StringComparison.Ordinal):x}" : text;
     }

@@ -5,7 +5,8 @@ internal static class PlanLimits
 {
     public const int SampleSecondsDefault = 5;
 
-    /// <summary>The sample of <c>weir config apply</c>, and of each host before its trial.</summary>
+    /// <summary>The sample duration, in seconds, of the plan that <c>weir config apply</c> runs, and that each host
+    /// runs before its trial.</summary>
     public const int ReviewSeconds = 2;
 
     /// <summary>The longest sample. Together with <see cref="EvaluationMax"/>, it stays below the 100 s for which a

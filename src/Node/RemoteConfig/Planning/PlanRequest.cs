@@ -33,7 +33,7 @@ internal sealed record PlanRequest(
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {
-            // Reported below.
+            // The 400 response below reports the malformed body.
         }
         await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, error!);
         return null;

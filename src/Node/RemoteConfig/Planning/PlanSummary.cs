@@ -11,7 +11,8 @@ internal sealed class PlanSummary
     /// <c>cardinality_guard</c>.</summary>
     private const int HighCardinalityMin = 100;
 
-    /// <summary>In a small sample, this many values per host suffice if every other line has a new one.</summary>
+    /// <summary>In a small sample, a label counts as high-cardinality from this many values per host, if at least every
+    /// second line has a new value.</summary>
     private const int UniqueValuesMin = 10;
 
     private readonly HostPlan _total = new();

@@ -88,8 +88,8 @@ internal sealed class FleetService(Rollout rollout, VersionFolder versions, Time
                     + "nodes, and see `weir rollout`");
             version = rollout.Choose(request, file, time.GetUtcNow());
         });
-        // A version that this server does not have came from another server. The node keeps it until its turn in the
-        // rollout.
+        // Answer "unchanged" also for a version that this server lacks. It came from another server, and the node keeps
+        // it until its turn in the rollout.
         return version == request.Hash || versions.Find(version) is not { } text
             ? new CollectorAnswer("", request.Hash, true) : new CollectorAnswer(text, version, false);
     }
