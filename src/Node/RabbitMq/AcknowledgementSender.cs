@@ -11,7 +11,7 @@ internal sealed class AcknowledgementSender
     private readonly Lock _gate = new();
     private readonly SortedSet<ulong> _inHand = [];
     private readonly Task _sending;
-    private List<ulong> _done = []; // bounded by the prefetch count
+    private List<ulong> _done = []; // delivery tags that wait to be acknowledged; bounded by the prefetch count
     private bool _isStopped;
 
     /// <param name="send">Acknowledges one tag, or all tags up to and including it. The broker closes the channel if a
@@ -87,7 +87,7 @@ internal sealed class AcknowledgementSender
         }
     }
 
-    /// <param name="oldest">The oldest tag that was still being processed when <paramref name="tags"/> was
+    /// <param name="oldest">The oldest delivery tag that was still being processed when <paramref name="tags"/> was
     /// collected.</param>
     private async ValueTask SendAsync(List<ulong> tags, ulong oldest)
     {

@@ -130,8 +130,8 @@ internal sealed class BrokerConnection(
         return await factory.CreateConnectionAsync(endpoints, $"weir {options.DisplayName} {purpose}", cancel);
     }
 
-    /// <summary>Races connections to the broker's addresses, and returns the winner. The client library opens its own
-    /// socket, so it can only be given the result.</summary>
+    /// <summary>Connects to the broker's IP addresses concurrently, and returns the address that connects first. The
+    /// client library opens its own socket, so it is given only that address.</summary>
     private async Task<string> ChooseHostAsync(BrokerAddress address, CancellationToken cancel)
     {
         using var timeout = new CancellationTokenSource(ConnectTimeout, time);
@@ -145,7 +145,7 @@ internal sealed class BrokerConnection(
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return address.Host; // the library tries again, and reports the failure
+            return address.Host; // the client library tries this host name again, and reports the failure
         }
     }
 

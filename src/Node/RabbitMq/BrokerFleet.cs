@@ -42,7 +42,8 @@ internal sealed class BrokerFleet : IFleet
     /// <summary>Connects in the background.</summary>
     /// <param name="node">Id of this node.</param>
     /// <param name="spool">The spool's folder.</param>
-    /// <param name="firstId">No fragment that this start seals has a lower id.</param>
+    /// <param name="firstId">A lower bound for the ids of the fragments that are sealed during this run of the
+    /// node.</param>
     public static BrokerFleet Open(
         ClusterBlockOptions options, string node, string spool, long firstId, NodeEvents events, TimeProvider time)
     {
@@ -51,8 +52,8 @@ internal sealed class BrokerFleet : IFleet
         var ledger = HandoverLedger.Open(spool, log, time);
         metrics.Gauge("weir_cluster_shards", "Shards of each destination, as this node is configured.").With()
             .Set(options.Shards);
-        // For Alloy's dashboards. A standalone node exports neither, because an alert compares the two across all
-        // nodes.
+        // Alloy's dashboards read these two metric names. A standalone node exports neither, because an alert compares
+        // the two metrics across all nodes.
         metrics.Alias("weir_build_info", "cluster_node_info");
         metrics.Alias("weir_cluster_members", "cluster_node_peers");
         var names = new ShardNames(options.Name);

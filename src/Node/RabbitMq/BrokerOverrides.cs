@@ -5,7 +5,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Applies the flags and variables of the cluster to the <c>cluster</c> block.</summary>
+/// <summary>Applies the cluster's command-line flags and environment variables to the <c>cluster</c> block.</summary>
 internal static class BrokerOverrides
 {
     private const string BrokerHint =

@@ -16,7 +16,7 @@ public sealed record ClusterBlockOptions : IValidated
 
     public const string NameDefault = "weir";
 
-    // A longer name would leave too little room for the rest of a queue's name.
+    // The cluster's name prefixes the names of its queues, so it must leave room for the rest of each name.
     private const int NameLengthMax = 60;
 
     /// <summary>URL of the broker: <c>amqp://user:password@host:5672</c>, or <c>amqps://</c> for TLS.

@@ -2,8 +2,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Tracks the published messages of one channel that await their confirm. A message that is never confirmed
-/// blocks only its own share of the window.</summary>
+/// <summary>Tracks the published messages of one channel that await a publisher confirm, up to a limit on their number
+/// and bytes. A message that is never confirmed does not block later messages that fit.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class ConfirmWindow(long bytesMax, int countMax)
 {

@@ -6,26 +6,28 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Stores the epoch of each start of the node in the spool's folder. Each line has the start's lowest fragment
-/// id and its epoch.</summary>
+/// <summary>Stores an epoch, which is a random number, for each start of the node. The file is in the spool's folder.
+/// Each line has the lowest fragment id of one start, and its epoch.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class EpochFile
 {
     public const string FileName = "epochs";
 
-    /// <summary>The most starts that are kept. A fragment from an older start has no epoch, like those of the first
-    /// format version.</summary>
+    /// <summary>The maximum number of node starts that the file records. A fragment that was sealed before the oldest
+    /// of them has no epoch.</summary>
     private const int StartsMax = 1000;
 
     /// <summary>Records a new epoch for this start. A failed write does not stop the node, but the next start will not
     /// know this epoch.</summary>
     /// <param name="spool">The spool's folder.</param>
-    /// <param name="firstId">No fragment that this start seals has a lower id.</param>
+    /// <param name="firstId">A lower bound for the ids of the fragments that are sealed during this run of the
+    /// node.</param>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public static FragmentEpochs Add(string spool, long firstId, IProcessLog log)
     {
         var path = Path.Combine(spool, FileName);
-        // A start that sealed no fragment has the same first id as this one, and is replaced.
+        // Keep the earlier starts. A start that sealed no fragment has the same first id as this start, and is left
+        // out.
         var starts = Read(path).Where(start => start.FirstId < firstId).TakeLast(StartsMax - 1).ToList();
         starts.Add(new FragmentEpoch(firstId, NewEpoch()));
         try

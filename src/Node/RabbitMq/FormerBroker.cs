@@ -12,7 +12,8 @@ internal static class FormerBroker
     /// <summary>Only a node with a broker creates these files.</summary>
     private static readonly string[] FileNames = [EpochFile.FileName, HandoverLedger.FileName];
 
-    /// <summary>Call it at each start without a broker.</summary>
+    /// <summary>Logs a warning if the spool's folder was used with RabbitMQ. Call it at each start without a
+    /// broker.</summary>
     /// <param name="spool">The spool's folder.</param>
     /// <returns>A function that returns the warning for <c>weir status</c> until the files are deleted.</returns>
     public static Func<IEnumerable<ComponentState>> WarnIfUsed(string spool, IProcessLog log, DateTimeOffset now)

@@ -43,7 +43,8 @@ internal sealed class GivenUpMessages(
         {
             await foreach (var message in reader.Messages.ReadAllAsync(cancel))
             {
-                // A message that was moved to the end of this queue has its target queue in its type.
+                // A message that was requeued at the end of the dead-letter queue has the name of its target queue in
+                // its Type property.
                 var origin = message.Type.Length > 0 ? message.Type : message.Origin;
                 var before = returns.GetValueOrDefault(origin, Task.CompletedTask);
                 if (before.IsFaulted) await before;
@@ -75,8 +76,8 @@ internal sealed class GivenUpMessages(
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(RetryAfter, time, cancel))
         {
-            // The broker would revoke a message that is held for too long, and count that as another delivery. So move
-            // it to the end of this queue.
+            // If the target queue does not accept the message in time, requeue it at the end of the dead-letter queue.
+            // The broker would revoke a message that stays unacknowledged for too long, and count another delivery.
             var isLate = time.GetElapsedTime(began) >= BrokerLimits.HoldMax;
             var outcome = isLate
                 ? await publisher.PublishAsync(queue, body, type: to, cancel)

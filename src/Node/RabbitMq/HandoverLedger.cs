@@ -15,11 +15,12 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
 {
     public const string FileName = "handovers.db";
 
-    /// <summary>Above this many rows, about 100 MiB, the oldest hours are pruned early. A writer has rows for all
-    /// nodes.</summary>
+    /// <summary>Above this many rows, about 100 MiB, the oldest hours are pruned early. A writer has rows for every
+    /// node whose fragments it pushes.</summary>
     private const int RowsMax = 1_000_000;
 
-    /// <summary>The most ids of ways and accounts that are cached in memory, which is about 10 MB.</summary>
+    /// <summary>The maximum number of row ids from the tables <c>ways</c> and <c>accounts</c> that are cached in
+    /// memory, which is about 10 MB.</summary>
     private const int KnownMax = 50_000;
 
     private const string Tables =
@@ -132,7 +133,7 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
     {
         lock (_gate)
         {
-            if (_isDisposed) return; // messages that are acknowledged now will be redelivered
+            if (_isDisposed) return; // the node is stopping, so the broker will redeliver these messages
             try
             {
                 Commit(notes);
@@ -307,11 +308,11 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
         return _ways[way] = id;
     }
 
-    /// <summary>Deletes whole hours, oldest first, and the ways that have been unused for the whole retention
-    /// period.</summary>
+    /// <summary>Deletes the counts of the oldest hours, and the rows of <c>ways</c> that have been unused for the whole
+    /// retention period.</summary>
     private void Prune(long hour)
     {
-        _ways.Clear(); // so that each way's next use updates its hour
+        _ways.Clear(); // empty the id cache, so that the next use of each row updates its hour column
         _accounts.Clear();
         _hour = hour;
         for (var until = hour - LedgerTable.HoursMax; ;)

@@ -2,8 +2,8 @@ using Weir.Node.Spool;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Stores which fragments of a way are in the ledger, as ranges of sequence numbers above <c>after</c> and up
-/// to <c>last</c>.</summary>
+/// <summary>Stores which fragments are in the ledger, for each "way" (one node's lane to one endpoint). A row is a
+/// range of sequence numbers above <c>after</c> and up to <c>last</c>.</summary>
 internal sealed class HandoverRanges(SqliteDatabase database)
 {
     private readonly SqliteStatement _find = database.Prepare(
@@ -17,7 +17,8 @@ internal sealed class HandoverRanges(SqliteDatabase database)
 
     public bool Contains(long way, long sequence) => Find(way, sequence).Last >= sequence;
 
-    /// <param name="after">The sequence number of the previous fragment on this way, or 0 if it is unknown.</param>
+    /// <param name="after">The sequence number of the previous fragment of the same lane, or 0 if it is
+    /// unknown.</param>
     /// <param name="sequence">A sequence number that is not recorded yet.</param>
     public void Add(long way, long after, long sequence)
     {

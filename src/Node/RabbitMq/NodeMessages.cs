@@ -13,7 +13,8 @@ internal sealed class NodeMessages(
 {
     private const string ToAll = "all";
 
-    /// <summary>The most unread messages in the inbox. Here and on the broker, the oldest are dropped first.</summary>
+    /// <summary>The maximum number of unread messages in the inbox. When the inbox or the node's queue on the broker is
+    /// full, the oldest messages are dropped.</summary>
     private const int InboxMax = 1000;
     private const long QueueBytesMax = 16L << 20;
 

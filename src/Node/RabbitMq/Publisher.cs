@@ -12,14 +12,15 @@ namespace Weir.Node.RabbitMq;
 /// is unknown, and a new channel is opened.</remarks>
 internal sealed class Publisher : IDisposable
 {
-    /// <summary>The most unconfirmed bytes. Further messages wait for room.</summary>
+    /// <summary>The maximum size of the messages that the broker has not confirmed yet. Further messages wait for
+    /// room.</summary>
     public const long WindowBytes = 32L << 20;
 
-    // Below the 128 messages of the client library's socket queue, so that sending never blocks on a broker that has
-    // stopped reading.
+    // The maximum number of unconfirmed messages. It is below the 128 messages of the client library's socket queue, so
+    // that sending never blocks on a broker that has stopped reading.
     private const int WindowCount = 64;
 
-    // Far longer than a queue's leader election takes.
+    // How long to wait for a confirm before opening a new channel. A queue's leader election takes far less.
     private static readonly TimeSpan ConfirmWaitMax = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromMilliseconds(250);
@@ -33,7 +34,7 @@ internal sealed class Publisher : IDisposable
     private readonly TimeProvider _time;
     private readonly Func<string, CancellationToken, ValueTask<bool>> _declareAgain;
     private readonly ConcurrentDictionary<string, bool> _missing = new(StringComparer.Ordinal);
-    private readonly SemaphoreSlim _turn = new(1, 1); // waiters are served in arrival order
+    private readonly SemaphoreSlim _turn = new(1, 1); // a lock for sending; its waiters are served in arrival order
     private readonly Signal _changed = new();
     private readonly Signal _toLook = new(); // set when a message is sent, or the channel closes
     private volatile OpenChannel? _open;

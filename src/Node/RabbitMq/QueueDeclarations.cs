@@ -78,7 +78,8 @@ internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerE
     {
         var exists = await ExistsAsync(connection, queue, cancel);
         var difference = await DifferenceAsync(connection, queue, settings, cancel);
-        // The operator may choose another size. All other settings must match this version's.
+        // The operator may have chosen another size limit, so compare again with that size. All other queue arguments
+        // must match.
         if (difference is not null && SizeOf(difference) is { } size)
         {
             Say(queue, difference);

@@ -10,7 +10,8 @@ internal sealed class QueueMover(
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
-    // A backlog message that has not arrived after this time has gone to another consumer.
+    // How long to wait for the next of the messages that the queue held at the start. After this time, they are assumed
+    // to have gone to another consumer.
     private static readonly TimeSpan DeliveryWaitMax = TimeSpan.FromSeconds(10);
 
     /// <summary>Moves messages until the source queue is empty.</summary>
@@ -46,7 +47,8 @@ internal sealed class QueueMover(
         {
             if (!reader.Messages.TryRead(out var message))
             {
-                // Messages that another consumer holds are either requeued, and arrive here, or acknowledged by it.
+                // Stop when the queue is empty. Messages that another consumer holds are either requeued, and arrive
+                // here, or acknowledged by that consumer.
                 var isAwaited = due > 0 && time.GetElapsedTime(lastAt) < DeliveryWaitMax;
                 if (!isAwaited && await reader.CountAsync(cancel) == 0 && !reader.Messages.TryPeek(out _)) return moved;
                 await Task.Delay(LookEvery, time, cancel);

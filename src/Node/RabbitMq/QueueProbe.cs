@@ -54,7 +54,7 @@ internal sealed class QueueProbe(BrokerConnection connection, BrokerEvents event
         }
         catch (PublishException)
         {
-            return true; // a full queue rejects the marker, which also proves a leader
+            return true; // a full queue rejects the marker message, which also proves that it has a leader
         }
         catch (Exception fault) when (BrokerFault.IsOne(fault))
         {

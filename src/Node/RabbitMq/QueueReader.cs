@@ -15,11 +15,12 @@ internal sealed class QueueReader : IAsyncDisposable
     /// <summary>The prefetch count: the most unacknowledged messages.</summary>
     public const ushort InHandMax = 64;
 
-    private const string FirstDeath = "x-first-death-queue"; // RabbitMQ's header
+    // RabbitMQ's header for the queue that first dead-lettered a message
+    private const string FirstDeath = "x-first-death-queue";
 
     private readonly IChannel _channel;
     private readonly string _queue;
-    // bounded by the prefetch count
+    // Delivered messages that wait to be read. The prefetch count limits their number.
     private readonly Channel<ReadMessage> _messages = Channel.CreateUnbounded<ReadMessage>();
 
     private QueueReader(IChannel channel, string queue)
@@ -28,7 +29,8 @@ internal sealed class QueueReader : IAsyncDisposable
         _queue = queue;
     }
 
-    /// <summary>Fails with a <see cref="BrokerSessionLostException"/> when the channel ends.</summary>
+    /// <summary>The delivered messages. Reading fails with a <see cref="BrokerSessionLostException"/> when the AMQP
+    /// channel ends.</summary>
     public ChannelReader<ReadMessage> Messages => _messages.Reader;
 
     /// <summary>Messages that the queue held before this reader asked for any.</summary>

@@ -11,7 +11,8 @@ internal static class QueueSettings
     /// An unreachable number works in all versions.</summary>
     public const int DeliveriesMax = 1_000_000_000;
 
-    // Newer brokers consider a consumer stuck if it holds a message this long. Older ones use only their own setting.
+    // The queue's consumer timeout: how long a message may stay unacknowledged before the broker considers the consumer
+    // stuck. Older brokers ignore it, and use their own setting.
     private static readonly TimeSpan HoldMax = TimeSpan.FromDays(1);
 
     /// <param name="givenUp">The dead-letter queue for messages that reach the delivery limit, which a policy can
@@ -29,7 +30,7 @@ internal static class QueueSettings
         };
         settings["x-dead-letter-exchange"] = "";
         settings["x-dead-letter-routing-key"] = givenUp;
-        settings["x-dead-letter-strategy"] = "at-least-once"; // kept until the dead-letter queue confirms it
+        settings["x-dead-letter-strategy"] = "at-least-once"; // a message stays until the dead-letter queue confirms it
         return settings;
     }
 

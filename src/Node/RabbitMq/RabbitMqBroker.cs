@@ -59,7 +59,7 @@ internal sealed class RabbitMqBroker : IBroker, INodeMessages, IAsyncDisposable
             .CreateChild(name, "loop", $"broker {name}").RunAsync(run, RestartPolicy.Forever, _stop.Token);
     }
 
-    /// <summary>The parent of the loops of both connections.</summary>
+    /// <summary>Supervises the client's background loops, such as the connections and the publisher.</summary>
     public Supervisor Supervisor { get; }
 
     public BrokerStatus Status

@@ -30,10 +30,11 @@ internal sealed class RabbitMqSession : IBrokerSession
     private readonly Func<string, ReadOnlyMemory<byte>, CancellationToken, Task<PublishOutcome>> _mark;
     private readonly BrokerEvents _events;
     private readonly TimeProvider _time;
-    // bounded by the prefetch count
+    // Delivered messages that wait to be read. The prefetch count limits their number.
     private readonly Channel<BrokerMessage> _delivered = Channel.CreateUnbounded<BrokerMessage>();
     private readonly AcknowledgementSender _acknowledgements;
-    private readonly ConcurrentDictionary<string, int> _unread = new(StringComparer.Ordinal); // by consumed queue
+    // unread messages for each consumed queue
+    private readonly ConcurrentDictionary<string, int> _unread = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Guid, TaskCompletionSource> _marks = [];
     private readonly RestingSessions _resting;
     private readonly Signal _toAsk = new(); // set when a liveness check is wanted
@@ -42,11 +43,11 @@ internal sealed class RabbitMqSession : IBrokerSession
     private readonly Task _proving;
     private long _provedAliveAt;
     private long _messagesRead;
-    private string? _notes; // the index queue, whose messages are held and not counted in _inHand
-    private int _inHand; // read and not acknowledged
+    private string? _notes; // the queue that lists the parked lanes; its messages are not counted in _inHand
+    private int _inHand; // the number of messages that were read and not yet acknowledged
     private int _ended; // 1 once closed or lost
 
-    /// <param name="mark">Publishes a mark to a queue.</param>
+    /// <param name="mark">Publishes a marker message to a queue.</param>
     /// <param name="resting">The idle sessions of this node.</param>
     public RabbitMqSession(
         IChannel channel, Func<string, ReadOnlyMemory<byte>, CancellationToken, Task<PublishOutcome>> mark,
@@ -98,7 +99,8 @@ internal sealed class RabbitMqSession : IBrokerSession
     {
         if (!_acknowledgements.TryAdd(message.Tag)) return;
         if (message.Queue != _notes) Interlocked.Decrement(ref _inHand);
-        // The buffer is returned only here, because after a lost session a writer may still be sending it.
+        // The pooled buffer is returned only on acknowledgement, because after a lost session a writer may still be
+        // sending its contents.
         if (MemoryMarshal.TryGetArray(message.Body, out var body)) ArrayPool<byte>.Shared.Return(body.Array!);
     }
 
@@ -122,8 +124,8 @@ internal sealed class RabbitMqSession : IBrokerSession
     {
         try
         {
-            // Quorum queues support neither if-unused nor if-empty. This channel closes before another one gets its
-            // queues.
+            // Delete unconditionally, because quorum queues support neither if-unused nor if-empty. No other channel
+            // becomes the queue's active consumer until this channel has closed.
             await _channel.QueueDeleteAsync(queue, ifUnused: false, ifEmpty: false, cancellationToken: cancel);
         }
         catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
@@ -151,7 +153,8 @@ internal sealed class RabbitMqSession : IBrokerSession
         _proved.Set();
         await _stop.CancelAsync();
         await _proving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _acknowledgements.StopAsync(); // so that finished messages are not redelivered
+        // send the queued acknowledgements, so that finished messages are not redelivered
+        await _acknowledgements.StopAsync();
         if (isFirst)
         {
             using var late = new CancellationTokenSource(CloseTimeout, _time);

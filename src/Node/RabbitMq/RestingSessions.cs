@@ -6,16 +6,18 @@ namespace Weir.Node.RabbitMq;
 /// consumers, so that lost queues are noticed even when they are unused.</summary>
 internal sealed class RestingSessions(TimeProvider time)
 {
-    /// <summary>The interval between two checks. One session at a time is enough, because a broker that loses its
-    /// majority loses it for all queues.</summary>
+    /// <summary>The interval between two liveness checks. Checking one session at a time is enough, because a broker
+    /// that loses its majority loses it for all queues.</summary>
     public static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
-    private readonly List<Signal> _all = []; // the first one checks next
+    private readonly List<Signal> _all = []; // one signal for each idle session; the first session checks next
     private readonly Signal _added = new();
 
-    /// <summary>Waits until the session has work, or it is its turn to check.</summary>
-    /// <param name="toAsk">The signal that is set in both cases.</param>
+    /// <summary>Waits until an idle session has work, or until it is that session's turn to check its
+    /// consumers.</summary>
+    /// <param name="toAsk">The session's signal, which ends the wait. This class sets it when the session should check
+    /// its consumers.</param>
     public async ValueTask RestAsync(Signal toAsk, CancellationToken cancel)
     {
         lock (_gate) _all.Add(toAsk);
@@ -30,8 +32,8 @@ internal sealed class RestingSessions(TimeProvider time)
         }
     }
 
-    /// <summary>Makes all idle sessions check now. Call it when one session is lost, because the others may be lost
-    /// too.</summary>
+    /// <summary>Makes all idle sessions check their consumers now. Call it when one session is lost, because the others
+    /// may be lost too.</summary>
     public void AskAll()
     {
         lock (_gate) _all.ForEach(toAsk => toAsk.Set());

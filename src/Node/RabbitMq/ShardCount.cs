@@ -33,7 +33,8 @@ internal sealed partial class ShardCount(
         }
     }
 
-    /// <summary>Checks the count on each new connection, and repeats the check while it differs.</summary>
+    /// <summary>Compares this node's shard count with the broker's on each new connection, and repeats the check while
+    /// they differ.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         for (; ; await Task.Delay(AskAgainAfter, time, cancel))

@@ -14,7 +14,7 @@ internal static class CheckRun
 
     /// <summary>Polls the list of services until the time is up, or until a container has crashed or failed to start.
     /// Other trouble, such as a failed health check, may still clear up.</summary>
-    /// <returns>The last answer.</returns>
+    /// <returns>The last list of services that the node returned.</returns>
     public static async Task<ServiceList> WatchAsync(
         Func<Task<ServiceList>> ask, bool isNamed, TimeSpan duration, TimeProvider time, CancellationToken cancel)
     {
@@ -28,7 +28,8 @@ internal static class CheckRun
             }
             catch (Exception away) when (away is HttpRequestException or AdminRefusalException { IsTemporary: true })
             {
-                // The deploy may restart Weir too. If the failure persists, the final request reports it.
+                // Ignore the error, because the deploy that is being checked may restart Weir too. If the failure
+                // persists, the final request reports it.
             }
 
             await Task.Delay(TimeSpan.FromTicks(Math.Clamp(end.Left.Ticks, 0, AskEvery.Ticks)), time, cancel);

@@ -23,7 +23,8 @@ internal sealed class CheckScope
             .Where(part => keys.Contains(new ServiceKey(part.Project, part.Name)))
             .SelectMany(part => part.Containers).ToList();
         _hasWatcher = instances.Exists(instance => instance.Platform == PlatformKind.Kubernetes);
-        // The name of one container selects its whole service.
+        // Add the names of the services that own the selected containers, because a container's name selects its whole
+        // service.
         var paths = instances.Select(instance => new ServiceKey(instance.Project, instance.Owner).Path);
         _names = [.. paths.Append(wanted).Select(ServiceDigests.Hash)];
         _platforms = [PlatformKind.Containers];
@@ -46,7 +47,8 @@ internal sealed class CheckScope
         if (node.Absence is null || node.Absence.Status == HostStatus.Retired) return false;
         var digest = node.Absence.Services ?? ServiceDigests.Find(node);
         if (digest is null) return true;
-        // The pod of a watcher is often replaced, and its successor answers for the same cluster.
+        // Ignore an absent node that watched Kubernetes if another such node has answered. Its pod is often replaced,
+        // and the successor watches the same cluster.
         var unnamed = digest.UnnamedPlatforms.Where(kind => kind != PlatformKind.Kubernetes || !_hasWatcher);
         if (_platforms.Overlaps(unnamed)) return true;
         return _wanted.Length == 0 ? digest.Names.Count > 0 : _names.Overlaps(digest.Names);
@@ -59,7 +61,8 @@ internal sealed class CheckScope
         return report.UncheckedPlatforms.Intersect(_platforms).Where(kind => kind switch
         {
             PlatformKind.Containers => false, // an unresponsive engine is already reported as a gap
-            PlatformKind.Kubernetes => true, // other nodes read the lines of its pods
+            // counts even if this node reads no selected lines, because other nodes read the pods' logs
+            PlatformKind.Kubernetes => true,
             _ => readsSelected,
         });
     }

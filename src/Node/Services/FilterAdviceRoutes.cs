@@ -40,7 +40,8 @@ internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider tim
         }
     }
 
-    /// <summary>Looks up evidence on the fleet's nodes, within the request's tenant and time range.</summary>
+    /// <summary>Looks up the services, labels and lines that filter advice is based on. It asks the fleet's nodes,
+    /// within the request's tenant and time range.</summary>
     private sealed class FleetEvidence(
         Participation cluster, SearchParameters asked, bool isLimited, TimeProvider time, CancellationToken cancel)
         : IFilterEvidence
@@ -87,7 +88,7 @@ internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider tim
             }
             catch (OperationCanceledException)
             {
-                return null; // advice that needs no evidence can still be given
+                return null; // the lookup timed out, but advice that does not depend on it can still be given
             }
         }
 

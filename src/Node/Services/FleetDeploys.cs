@@ -16,7 +16,8 @@ namespace Weir.Node.Services;
 internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> deploys, HashSet<string> nodeNames)
     : IDeployHistory
 {
-    /// <summary>Lines can be named after the service or after its container.</summary>
+    /// <summary>The deploys, indexed by both service name and container name, because lines can be named after
+    /// either.</summary>
     private readonly ILookup<string, (string Host, Deploy Deploy)> _byName = deploys
         .Where(known => !known.Deploy.IsRollout)
         .SelectMany(known => new[] { known.Deploy.Service, known.Deploy.Container }, (known, name) => (known, name))
@@ -25,8 +26,8 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
     private readonly ILookup<string, Deploy> _rolloutsByNamespace =
         deploys.Select(known => known.Deploy).Where(deploy => deploy.IsRollout).ToLookup(deploy => deploy.Project);
 
-    /// <summary>Reads the deploys of all running nodes. They are only context, so a node that does not answer is
-    /// skipped.</summary>
+    /// <summary>Reads the deploys of the running nodes that may have any after <paramref name="from"/>. Deploys are
+    /// only context for errors, so a node that does not answer is skipped.</summary>
     /// <param name="from">Milliseconds since the epoch.</param>
     public static async Task<IDeployHistory> ReadAsync(
         Participation cluster, long from, TimeProvider time, CancellationToken cancel)

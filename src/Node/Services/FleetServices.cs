@@ -15,7 +15,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Services;
 
-/// <summary>Asks all nodes for their services, for one request.</summary>
+/// <summary>Collects the services of the running nodes, and merges them into the response to one request.</summary>
 /// <param name="isLimited">The caller may see only the wanted tenants.</param>
 internal sealed class FleetServices(
     Participation cluster, ListServices wanted, TimeProvider time, bool isLimited = false)
@@ -91,7 +91,8 @@ internal sealed class FleetServices(
             yield return $"The services of stopped nodes are not listed: {PathGroups.Abbreviate(stopped)}.";
         if (_countingNodes > 0) yield return OlderReports.DescribeCountingNodes(_countingNodes);
 
-        // A store does not list a service without lines in the last day, so the advice below would not help there.
+        // Consider only services that logged in the last day. A store does not list the others, so the advice to enable
+        // it would not help them.
         var recent = rows.Where(row => (row.LastLineAgeSeconds ?? 0) < ServiceLimits.ListedFor.TotalSeconds);
         var metered = recent.Where(row => _countingNodes > 0 ? row.BytesPerDay is not null : row.LinesPerMinute >= 0);
         if (!wanted.OnlyNames && metered.Any(row => row.Errors is null))

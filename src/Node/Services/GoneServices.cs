@@ -13,7 +13,8 @@ internal sealed class GoneServices(List<NodeServices> nodes)
     public bool IsGone(ServiceRow row, List<Share> shares)
     {
         if (!IsQuiet(row) || shares.Exists(share => share.Part.Containers.Count > 0)) return false;
-        // Lines without a pod, such as Kubernetes events, never had a workload.
+        // A Kubernetes service is gone only if its namespace is watched and its lines came from pods. Lines without a
+        // pod, such as Kubernetes events, never had a workload.
         if (shares.TrueForAll(share => share.IsOfKubernetes))
         {
             var isWatched = _namespaces.Contains("") || _namespaces.Contains(shares[0].Part.Project);
@@ -30,7 +31,8 @@ internal sealed class GoneServices(List<NodeServices> nodes)
     {
         var reports = nodes.ConvertAll(node => node.Report);
         if (reports.Exists(report => report.UncheckedPlatforms.Contains(PlatformKind.Kubernetes))) return [];
-        // A watcher of 0.11.0 does not name its namespaces, so only its workloads show them.
+        // A node of release 0.11.0 does not report which namespaces it watches, so add the namespaces of the reported
+        // workloads.
         var workloads = reports.SelectMany(report => report.Services).SelectMany(part => part.Containers)
             .Where(WorkloadParts.IsWorkload).Select(workload => workload.Project);
         return [.. reports.SelectMany(report => report.WatchedNamespaces), .. workloads];
@@ -40,7 +42,7 @@ internal sealed class GoneServices(List<NodeServices> nodes)
     {
         var needsAttention = row.Trouble.Length > 0 || row.FailedRun is not null || row.Errors > 0
             || row.BacklogLines > 0;
-        // Only a node that reads the lines has a rate.
+        // Only a node that reads the service's lines reports a rate. Without a rate, use the age of the last line.
         var isLogging = row.LinesPerMinute is { } rate ? rate > 0 : row.LastLineAgeSeconds < QuietMin.TotalSeconds;
         return !needsAttention && !isLogging;
     }

@@ -6,7 +6,7 @@ namespace Weir.Node.Services;
 /// see. The figures come from the stores, or are marked as unknown. Pure.</summary>
 internal static class LineFigures
 {
-    /// <summary>The summaries of a store have the time of a line only to the minute.</summary>
+    /// <summary>The precision of a stored line's age. A store's summaries have timestamps only to the minute.</summary>
     private const double StoredPrecisionSeconds = 60;
 
     /// <param name="row">The row with the figures from the meters.</param>
@@ -15,7 +15,8 @@ internal static class LineFigures
         var meters = parts.FindAll(part => part.HasMeteredMs);
         var meteredMs = meters.Min(part => (long?)part.MeteredMs);
         var hasSeenLines = row.LastLineAgeSeconds is not null;
-        // A node of 0.11.0 does not say when it started, but without a last line it has seen none since.
+        // Check whether the meters have run for less than a day. A node of release 0.11.0 does not report its uptime,
+        // so assume this if it has seen no line of the service.
         var lacksDay = meteredMs is null ? !hasSeenLines : meteredMs < ServiceLimits.ListedFor.TotalMilliseconds;
         if (!lacksDay) return row;
         row = row with
@@ -28,7 +29,8 @@ internal static class LineFigures
         var stored = parts.Select(part => part.Stored).OfType<StoredVolume>().GroupBy(volume => volume.IsCentral)
             .MaxBy(volumes => volumes.Sum(volume => (double)volume.Bytes))?.ToList();
         if (stored is null) return row;
-        // Old lines of a file are stamped with the time when they were first read, so they do not show a daily volume.
+        // Use the store only if it has lines from before the meters started. Old lines of a file are stamped with the
+        // time when they were first read, so they do not show a daily volume.
         var hasEarlierLines = !hasSeenLines || stored.Exists(volume => volume.FirstLineAgeMs > meteredMs);
         if (!hasEarlierLines) return row;
         var coversAllHosts = stored[0].IsCentral || meters.TrueForAll(part => part.Stored is not null);

@@ -25,7 +25,7 @@ internal static class OlderReports
             report.Services.Add(parts);
         }
 
-        // A node of 0.9.0 sends only the group of the pods.
+        // A node of release 0.9.0 sends the pods' group name but no workload, so derive the workload from that name.
         foreach (var part in report.Services.Where(part => part.Workload.Length == 0 && part.PodGroups.Count > 0))
             part.Workload = PodNames.FindWorkloadOfGroup(part.PodGroups[0], host) ?? "";
         foreach (var instance in report.Services.SelectMany(part => part.Containers))
@@ -33,7 +33,8 @@ internal static class OlderReports
             var hasCondition = instance.Condition != ServiceCondition.Unspecified && Enum.IsDefined(instance.Condition);
             if (hasCondition) instance.ConditionWord = ServiceJudge.Judge(instance.Condition).Word;
             else instance.Condition = ReadTrouble(instance);
-            // A node before 0.9.0 does not say what it has checked.
+            // A node before 0.9.0 does not list the platforms that it has checked, so add the platform of each reported
+            // instance.
             if (!report.CheckedPlatforms.Contains(instance.Platform)) report.CheckedPlatforms.Add(instance.Platform);
         }
 

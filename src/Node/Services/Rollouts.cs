@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>Merges the deploys of one service on many hosts. It is pure.</summary>
+/// <summary>Merges the deploys of one service on many hosts into rollouts. It is pure.</summary>
 internal static class Rollouts
 {
     /// <summary>The longest pause between two hosts of one rollout. It is long because a canary can run for
@@ -18,7 +18,8 @@ internal static class Rollouts
         var valid = deploys.Where(known => Deploys.IsValid(known.Deploy));
         foreach (var (host, deploy) in valid.OrderBy(known => known.Deploy.At))
         {
-            // Hosts can differ in their configuration hash, and in the id of an image that each has built or pulled.
+            // Group deploys by the new image's name, and by whether the image changed. Hosts can differ in their
+            // configuration hash, and in the id of an image that each has built or pulled.
             var target = $"{deploy.To.Image} {deploy.From.ImageId == deploy.To.ImageId}";
             var rollout = latest.GetValueOrDefault(target);
             if (rollout is null || rollout.Hosts.Contains(host) || deploy.At - rollout.LastAt > PauseMsMax)

@@ -94,7 +94,7 @@ internal sealed record ServiceRow(string Name)
     /// <summary>The number of error entries in the last hour.</summary>
     public long? Errors { get; init; }
 
-    /// <summary>Whether <see cref="Errors"/> is only a lower bound.</summary>
+    /// <summary>Whether the real number of errors may be higher than <see cref="Errors"/>.</summary>
     public bool HasMoreErrors { get; init; }
 
     public long? BacklogLines { get; init; }

@@ -62,11 +62,12 @@ internal sealed class ServiceIndex
         var container = origin.Container.TrimStart('/');
         if (_projectOfContainer.TryGetValue(container, out var ofContainer)) return ofContainer;
         var projects = GetProjects(origin.Name);
-        // As in the list of errors, blog-web-1 is not counted under shop/web.
+        // If the container's name contains a project, use that project, as the list of errors does. So blog-web-1 is
+        // not counted under shop/web.
         var named = ServiceIdentity.GetProject(container, origin.Name);
         if (projects.Count > 0 && named.Length > 0) return named;
         if (projects.Count == 1) return projects.First();
-        // The container was removed, and Compose has named it after its project.
+        // The container no longer exists, so find its project by Compose's naming scheme, PROJECT-SERVICE-N.
         return projects.FirstOrDefault(
             project => container.StartsWith($"{project}-{origin.Name}-", StringComparison.Ordinal)) ?? "";
     }
@@ -74,7 +75,8 @@ internal sealed class ServiceIndex
     private string? FindLabelledProject(InstancePart container, HashSet<string> composeProjects)
     {
         if (_byContainer.TryGetValue(container.Name, out var own)) return own.Project.Length > 0 ? own.Project : null;
-        // A label named project need not be that of Compose.
+        // Use the project label of the service's lines only if it has one value, which is not the Compose project of
+        // any container. Users may set such a label for another purpose.
         var projects = _byName[GetName(container)].Where(origin => origin.Container.Length == 0)
             .Select(origin => origin.Project).Where(project => project.Length > 0).Distinct().ToList();
         return projects.Count == 1 && !composeProjects.Contains(projects[0]) ? projects[0] : null;

@@ -8,8 +8,8 @@ internal static class ServiceLimits
     /// <summary>The maximum number of services that one node tracks, about 5 MB.</summary>
     public const int ServicesMax = 5000;
 
-    /// <summary>The maximum number of parts in one node's answer, about 4 MB. A store has a part for each pod of a
-    /// StatefulSet.</summary>
+    /// <summary>The maximum number of per-service entries (parts) in one node's answer, about 4 MB. A store has an
+    /// entry for each pod of a StatefulSet.</summary>
     public const int PartsMax = 15_000;
 
     /// <summary>The maximum number of container labels that one node tracks.</summary>

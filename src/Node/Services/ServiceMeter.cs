@@ -17,12 +17,14 @@ internal sealed class ServiceMeter(TimeProvider time)
     /// container, which identifies their project. Containers come and go, so this needs a limit.</summary>
     private const int CountedContainersMax = 500;
 
-    /// <summary>The rate of lines covers up to five minutes.</summary>
+    /// <summary>The number of newest buckets from which lines per minute are computed. They cover up to five
+    /// minutes.</summary>
     private const int RateBuckets = 2;
 
     private const int CatchUpBytesMin = 64 * 1024;
 
-    /// <summary>After this, a small fragment from the beginning of a file means that the file is new.</summary>
+    /// <summary>For this long after the node's start, lines that a file already contained count as old. Later, a small
+    /// fragment from the beginning of a file means that the file is new.</summary>
     private static readonly TimeSpan DiscoveryTime = TimeSpan.FromSeconds(15);
 
     /// <summary>For this long after a start, old lines count as catching up, and are excluded from the rates.</summary>
@@ -123,7 +125,8 @@ internal sealed class ServiceMeter(TimeProvider time)
                    let origin = known.Key.Origin
                    group known by new PartKey(getProject(origin), origin.Name, origin.PodGroup, origin.Workload)
                    into service
-                   // A line that goes to several destinations was written once.
+                   // Use only the destination with the most lines, so that a line that goes to several destinations
+                   // counts once.
                    select service.GroupBy(known => known.Key.Destination, known => known.Value)
                        .Select(volumes => Describe(service.Key, [.. volumes], now))
                        .OrderByDescending(part => part.Lines.Sum())
@@ -150,11 +153,13 @@ internal sealed class ServiceMeter(TimeProvider time)
         if (volumes.Exists(volume => volume.HasLevels))
             part.Errors.Add(ServiceRows.AddUp(volumes.Select(volume => volume.Errors.Read(now))));
         var newest = volumes.Max(volume => volume.Newest);
-        // The service's errors from before the node's start were not counted.
+        // The error count is a lower bound if the node started within the last hour and the service had logged before
+        // that.
         part.HasMoreErrors = part.Errors.Count > 0 && now < ServiceLimits.TrendPeriod
             && volumes.Exists(volume => volume.EarlierEntries > 0);
         if (newest == 0) return part;
-        // A timestamp in the future must not hide that the service has stopped logging.
+        // Use the larger of the last line's age and the time since it was read. A timestamp in the future must not hide
+        // that the service has stopped logging.
         var silence = now - volumes.Max(volume => volume.SeenAt);
         var age = time.GetUtcNow() - UnixNanoseconds.ToTime(newest);
         part.LastLineAgeMs = (long)Math.Max(silence.TotalMilliseconds, age.TotalMilliseconds);
@@ -190,7 +195,8 @@ internal sealed class ServiceMeter(TimeProvider time)
     private void AddContainer(Volume volume, string container)
     {
         if (!volume.Containers.Add(container) || ++_containers <= ServiceLimits.ContainersMax) return;
-        // The containers that still log return with their next line.
+        // Too many container names are tracked, so forget them all. Containers that still log are added again with
+        // their next line.
         foreach (var other in _volumes.Values) other.Containers.Clear();
         _streams.Clear();
         volume.Containers.Add(container);

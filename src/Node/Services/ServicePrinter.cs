@@ -18,7 +18,8 @@ internal sealed class ServicePrinter(Screen screen)
     public static string DescribePlatforms(IReadOnlyList<PlatformRow> platforms)
     {
         var seen = platforms.Where(platform => platform.CheckedCount > 0)
-            .Select(platform => platform.Name == PlatformRow.Kubernetes ? platform.Name // one node sees the cluster
+            // no node count, because one node watches the whole cluster
+            .Select(platform => platform.Name == PlatformRow.Kubernetes ? platform.Name
                 : $"{platform.Name} on {Amount.Of(platform.CheckedCount, "node")}");
         var unseen = platforms.Where(platform => platform.UncheckedHosts.Count > 0).Select(platform =>
             $" Not checked: {platform.Name} on {PathGroups.Abbreviate([.. platform.UncheckedHosts])}.");
@@ -50,7 +51,8 @@ internal sealed class ServicePrinter(Screen screen)
             return;
         }
 
-        // A name can be both a project and a service.
+        // A name can be both a project and a service. Then print the project's list first, and the service's details
+        // after it.
         var others = list.Services.Where(service => service.Project == wanted && service.Name != wanted).ToList();
         if (others.Count > 0) PrintList(list);
         foreach (var (i, service) in list.Services.Except(others).Index())
@@ -76,7 +78,7 @@ internal sealed class ServicePrinter(Screen screen)
             return;
         }
 
-        // The projects keep the order of their first rows, so those in trouble come first.
+        // Group the rows by project. Projects keep the order of their first rows, so projects in trouble come first.
         var rows = list.Services.GroupBy(service => service.Project).SelectMany(project => project).ToList();
         var ended = rows.FindAll(HasEnded);
         var isFolded = screen.Width is not null && ended.Count > 1;
@@ -110,7 +112,7 @@ internal sealed class ServicePrinter(Screen screen)
 
     private void PrintDetails(ServiceRow service)
     {
-        // The finding of a workload begins with the same words as its state.
+        // Omit the heading if a workload has a finding, because the finding's summary begins with the same words.
         var hasHeading = !service.Findings.Any(finding => finding.IsOfWorkload);
         var tone = service.Trouble.Length > 0 ? Tone.Bad : Tone.Heading;
         if (hasHeading) screen.WriteWrapped(DescribeState(service), tone);
@@ -124,7 +126,8 @@ internal sealed class ServicePrinter(Screen screen)
         }
 
         screen.WriteLine();
-        // Only the total has the errors in a writer's store.
+        // With one host, print the service's total under that host's name, because only the total includes the errors
+        // in a writer's store.
         var hosts = service.ByHost ?? [];
         var total = service with { Id = hosts.Count == 1 ? hosts[0].Name : "(all)" };
         PrintTable("host", hosts.Count == 1 ? [total] : [.. hosts, total]);

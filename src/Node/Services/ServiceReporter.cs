@@ -99,7 +99,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
     private IEnumerable<Deploy> ListDeploys(long from) => ListPlatforms().SelectMany(source => source.ListDeploys())
         .Where(deploy => deploy.At > from).OrderByDescending(deploy => deploy.At)
-        // Two addresses can lead to one engine.
+        // Remove duplicates, because two configured addresses can lead to the same container engine.
         .DistinctBy(deploy => (deploy.Project, deploy.Container, deploy.Service, deploy.At));
 
     private IEnumerable<Deploy> ListDeploys(ListServices wanted) => ListDeploys(
@@ -151,7 +151,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
         async Task<List<InstancePart>?> ListAsync(IServicePlatform platform)
         {
-            // This is the request of a check, which must not judge a cached state from before a deploy.
+            // This request comes from weir services --check, so refresh the platform's state first. A cached state
+            // could be from before a deploy.
             if (wanted.OnlyNames && wanted.Name.Length > 0)
             {
                 var isCurrent = await platform.CatchUpAsync(wanted.Name);
@@ -191,7 +192,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
     private void AddEvents(Parts parts, List<ServiceEvent> events, ListServices wanted)
     {
-        // A run of Compose that has failed may have left neither a container nor a line.
+        // Add rows for failed one-off runs of Compose, which may have left neither a container nor a line.
         var from = (time.GetUtcNow() - ServiceLimits.ListedFor).ToUnixTimeMilliseconds();
         var lastRuns = events.FindAll(known => known.IsLastRun);
         foreach (var run in lastRuns.Where(run => run.Project.Length > 0))
@@ -209,7 +210,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     {
         // A store that no longer gets all lines must not report zero errors.
         if (feed is { IsIdle: true } or { IsBypassed: true }) return;
-        // If the pod is in structured metadata instead of a label, only the scan has seen it.
+        // Add the pods that the scan for errors has found. If a pod's name is structured metadata instead of a label,
+        // the store's list of streams does not have it.
         var ofPods = _scans.Errors.Counts.Keys.Where(key => key.Origin.IsOfKubernetes && IsWanted(wanted, key.Tenant));
         foreach (var sources in stored.Union(ofPods).GroupBy(service => parts.GetKey(service.Origin)))
         {
@@ -257,7 +259,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         {
             var part = GetOrAdd(GetKey(origin));
             if (origin.ProjectLabel.Length > 0) part.ProjectLabel = origin.ProjectLabel;
-            // A container's name also selects its service, even if its lines are only stored.
+            // Record the names of Kubernetes containers, so that such a name selects its service even if the lines are
+            // only in the store.
             var isNew = origin.Container.Length > 0 && !part.ContainerLabels.Contains(origin.Container);
             if (origin.IsOfKubernetes && isNew) part.ContainerLabels.Add(origin.Container);
             return part;

@@ -16,7 +16,8 @@ internal sealed record NodeServices(string Host, ServiceReport Report)
 /// <summary>Merges the reports of nodes and the findings into one row for each service. It is pure.</summary>
 internal static class ServiceRows
 {
-    /// <summary>A service has the first of these states that one of its containers has.</summary>
+    /// <summary>Container states by precedence. A service shows the first of these states that any of its containers
+    /// has.</summary>
     private static readonly string[] States = ["running", "restarting", "paused", "exited"];
 
     /// <summary>Limits each number from another node, so that no sum overflows.</summary>
@@ -31,14 +32,16 @@ internal static class ServiceRows
         List<NodeServices> answers = [.. nodes];
         var shares = ListShares(answers, findings);
         var absence = new GoneServices(answers);
-        // After a change of labels, the old lines of a service must not hide its containers from a check.
+        // For a check, prefer the matches that have containers. After a change of labels, a service that has only old
+        // lines could otherwise hide them.
         var withContainers = shares.FindAll(share =>
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
         var candidates = withContainers.Count > 0 ? withContainers : shares;
         var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
         // If a check names a task run whose pod is gone, the task's other pods must not be judged in its place.
         if (isCheck && best == NameMatch.TaskRun) shares.RemoveAll(share => share.IsOfCluster);
-        // Log files with the label job=nginx must not hide that nginx.service has failed.
+        // If the best match has no containers, match aliases too. Log files with the label job=nginx must not hide that
+        // nginx.service has failed.
         var hasOnlyLines = !shares.Exists(share =>
             share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) == best);
         var rows = new List<ServiceRow>();
@@ -84,7 +87,8 @@ internal static class ServiceRows
             node => node.Report.Services,
             (node, part) => new Share(node, part, [.. byHost[node.Host].Where(finding => Concerns(finding, part))]))
             .ToList();
-        // A finding stays visible while its host does not answer, and that of a workload has no host.
+        // Give each finding that matches no reported service its own entry. Its host may not have answered, and a
+        // workload's finding has no host.
         foreach (var finding in findings.Except(shares.SelectMany(share => share.Findings)).ToList())
         {
             var part = new ServicePart { Name = finding.Service, Project = finding.Project };
@@ -100,8 +104,8 @@ internal static class ServiceRows
     private static bool IsQuietJob(Share share) => share.IsOfCluster && share.Findings.Length == 0
         && share.Part.Containers.All(job => job.IsJudgedByName && ServiceJudge.GetTrouble(job) == ServiceTrouble.None);
 
-    /// <summary>Groups services of the same name by project. Shares with neither a project nor a container, as in a
-    /// writer's store, join the project if there is only one.</summary>
+    /// <summary>Groups the entries for one service name by project. Entries with neither a project nor a container, as
+    /// from a writer's store, join the project if there is only one.</summary>
     private static ILookup<string, Share> GroupByProject(List<Share> namesakes)
     {
         var projects = namesakes.Where(share => share.Part.Project.Length > 0 || share.Part.Containers.Count > 0)
@@ -139,7 +143,8 @@ internal static class ServiceRows
         if (label is not null) return [FilterTerms.Create(label, row.Project ?? "")];
         var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
         if (labels.Count == 1) return [FilterTerms.Create("container", labels[0])];
-        // Older nodes do not understand service=/NAME. This term is safe there, because it excludes nothing on them.
+        // To select lines without a project, exclude PROJECT/NAME with a regular expression. Older nodes do not
+        // understand the shorter service=/NAME, whereas this term merely excludes nothing on them.
         var hasOnlyLines = row.ContainerNames.Count == 0 && shares.TrueForAll(share => share.Node.Report.HasProjects);
         if (hasOnlyLines && row.Project == "") return [$"service!~{LogFilter.Quote($".+/{Regex.Escape(row.Name)}")}"];
         var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);
@@ -276,7 +281,8 @@ internal static class ServiceRows
             ? $"docker logs --tail 50 {ShellWord.Quote(container.Name)}" : null,
     };
 
-    /// <summary>Weir does not read a container that had exited before its first start.</summary>
+    /// <summary>Whether Weir may have no lines of an exited container. Weir does not read a container that had exited
+    /// before Weir's first start.</summary>
     private static bool MayLackLines(Share share, InstancePart container)
     {
         if (container.Platform != PlatformKind.Containers) return false;

@@ -33,8 +33,8 @@ internal static class ServiceSelection
     public static bool IsNamed(string wanted, InstancePart instance) =>
         instance.Owner == wanted || Match(wanted, instance) is not (NameMatch.None or NameMatch.Project);
 
-    /// <summary>Whether the name is the part's service or its project. A check of a name that is both covers
-    /// both.</summary>
+    /// <summary>Whether the name is the service or the project of one of the part's containers. If a service and a
+    /// project have the same name, <c>--check</c> covers both.</summary>
     public static bool IsServiceOrProject(string wanted, ServicePart part) =>
         part.Containers.Any(instance => part.Project == wanted || instance.Project == wanted
             || (instance.Owner == wanted && !instance.IsJudgedByName));
@@ -51,12 +51,14 @@ internal static class ServiceSelection
         var names = parts.Where(part => Match(wanted, part) != NameMatch.None).Select(part => part.Name).ToHashSet();
         return [.. parts.Where(part => names.Contains(part.Name) || HasName(wanted, part.Name) || MayJoin(part))];
 
-        // Only the merging node can tell which lines of a namespace belong to which workload.
+        // Include lines from Kubernetes even if their name does not match. Only the node that merges the reports can
+        // tell which workload they belong to.
         bool MayJoin(ServicePart part) => part.ProjectLabel == PodLabels.Namespace
             && (!wanted.Contains('/') || wanted.StartsWith($"{part.Project}/", StringComparison.Ordinal));
     }
 
-    /// <summary>Matches the name of a pod group's only pod, or of one run of a task.</summary>
+    /// <summary>Matches the requested name against the part's pods: as the name of a single pod, or of one run of a
+    /// task.</summary>
     private static NameMatch MatchPods(string wanted, ServicePart part)
     {
         if (part.PodGroups.Count == 0 || wanted.Length == 0) return NameMatch.None;
@@ -64,7 +66,8 @@ internal static class ServiceSelection
         var name = wanted.StartsWith(scope, StringComparison.Ordinal) ? wanted[scope.Length..] : wanted;
         if (part.PodGroups.Any(group => PodNames.IsFormerName(name, group))) return NameMatch.Container;
 
-        // A watcher knows the names of its pods, while lines have only the name of their task.
+        // If the part has only lines, match by the task's name, because the lines do not have the name of each run's
+        // pod.
         var isRun = part.Containers.Count == 0 && part.PodGroups.Any(group => PodNames.IsRunOf(name, group));
         return isRun ? NameMatch.TaskRun : NameMatch.None;
     }

@@ -6,7 +6,8 @@ namespace Weir.Node.Services;
 /// <summary>One service on one node.</summary>
 internal sealed record Share(NodeServices Node, ServicePart Part, ServiceFinding[] Findings)
 {
-    /// <summary>The service name that the node reported, before the share was renamed after its workload.</summary>
+    /// <summary>The service name that the node reported, before this entry was renamed after its Kubernetes
+    /// workload.</summary>
     public string ReportedName { get; } = Part.Name;
 
     public string Host => Node.Host;

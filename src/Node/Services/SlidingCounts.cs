@@ -10,7 +10,8 @@ internal sealed class SlidingCounts(TimeSpan period)
     /// it.</summary>
     private const double SecondsMin = 10;
 
-    private long[] _counts = []; // only the used range of buckets, to keep short-lived services small
+    // the counts from the oldest non-empty bucket on, which keeps short-lived services small
+    private long[] _counts = [];
     private long _newest;
 
     private TimeSpan Step => period / Buckets;

@@ -68,7 +68,8 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
             Bytes = tallies.Sum(tally => tally.Bytes),
             FirstLineAgeMs = GetAgeMs(first),
             LastLineAgeMs = GetAgeMs(tallies.Max(tally => tally.Last)),
-            // The reserve keeps the lines of small services for longer.
+            // How far back the counts are complete. It can exceed the store's general range, because the store keeps
+            // the lines of small services for longer.
             CoveredMs = GetAgeMs(Math.Min(first, scan.CompleteFrom)),
         };
 

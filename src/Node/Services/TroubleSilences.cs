@@ -26,7 +26,8 @@ internal sealed class TroubleSilences(IReadOnlyList<SilenceRecord> silences, lon
         var isWorkload = instance.Platform == PlatformKind.Kubernetes;
         finding.Labels[isWorkload ? "namespace" : "project"] = instance.Project;
         if (!isWorkload) finding.Labels["node"] = host;
-        // Which finding it becomes is still open, so a silence of any finding about this service counts.
+        // It is not known yet which finding the trouble will become, so a silence of any finding about this service
+        // counts.
         var name = silence.Matchers.GetValueOrDefault("alertname");
         if (silence.Matchers.ContainsKey("service") && HostCheckKind.All.Any(kind => kind.Name == name))
         {

@@ -15,7 +15,8 @@ internal sealed class WorkloadIndex
     /// task.</summary>
     private readonly Dictionary<ServiceKey, string> _rows = [];
 
-    // The value is the workload's name, or null if several workloads have the key.
+    // These three maps give the workload's name for a pod group, an alias, or the service name in lines. The value is
+    // null if several workloads have the same key.
     private readonly Dictionary<ServiceKey, string?> _byPodGroup = [];
     private readonly Dictionary<ServiceKey, string?> _byAlias = [];
     private readonly Dictionary<ServiceKey, string?> _byLineName = [];
@@ -51,7 +52,8 @@ internal sealed class WorkloadIndex
 
         var pods = PodNames.CreatePattern(row.Name, groups);
         if (withoutPods.Count == 0) return [space, $"pod=~{LogFilter.Quote(pods)}"];
-        // The labels do not show whether these lines have their pod as metadata, or not at all.
+        // Some streams have no pod label. Their lines may have the pod as structured metadata or not at all, so let the
+        // filter accept an empty pod too.
         var names = withoutPods.Select(share => share.ReportedName).Append(row.Name).Distinct()
             .Order(StringComparer.Ordinal).Select(Regex.Escape);
         return [space, $"service=~{LogFilter.Quote(string.Join('|', names))}", $"pod=~{LogFilter.Quote($"({pods})?")}"];
@@ -64,7 +66,8 @@ internal sealed class WorkloadIndex
         var key = new ServiceKey(share.Part.Project, share.Part.Name);
         var name = share.IsOfCluster ? _rows.GetValueOrDefault(key) : FindWorkload(share);
         if (name is null || name == share.Part.Name) return share;
-        // The reported name still selects the row, as that of a container does.
+        // Rename the entry after its workload. Keep the reported name as a container label, so that it still selects
+        // the row.
         return share with { Part = new ServicePart(share.Part) { Name = name, ContainerLabels = { share.Part.Name } } };
     }
 
@@ -90,7 +93,8 @@ internal sealed class WorkloadIndex
         var owner = _byPodGroup.GetValueOrDefault(key with { Name = group });
         if (owner is not null) return owner;
 
-        // The pods are gone. Those of cart-migration must not join cart because they had the label app=cart.
+        // No current pod matches, so derive the workload from the pods' names. Lines of cart-migration must not join
+        // cart just because they had the label app=cart.
         var derived = key with { Name = lines.Workload ?? group };
         return _workloads.Contains(derived) || _workloads.Contains(key) ? derived.Name : lines.Workload;
     }

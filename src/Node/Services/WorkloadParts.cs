@@ -62,7 +62,8 @@ internal static class WorkloadParts
             if (!workloads.Contains(task)) tasks[GetOwner(pod)] = task;
         }
 
-        // The check of one pod must not fail because of an earlier one.
+        // If the request names one pod of a task, leave out the task's other pods, so that an earlier failed run does
+        // not fail the check.
         var narrowed = tasks.Where(task => IsWanted(task.Key)).Select(task => task.Value).ToHashSet();
         return instances.Where(instance => IsWanted(GetOwner(instance)) || !narrowed.Contains(GetRow(instance)))
             .ToLookup(GetRow);

@@ -31,7 +31,7 @@ internal readonly ref struct AccessLine
     public int Status => ReadStatus(StatusText);
 
     /// <summary>Reads the common and combined formats after any prefix: <c>[time] "request" status</c>.</summary>
-    /// <remarks>Servers escape the quotes that a client sends, so a client cannot forge this part.</remarks>
+    /// <remarks>Servers escape the quotes that a client sends, so a client cannot forge the status.</remarks>
     public static AccessLine ReadCommon(ReadOnlySpan<byte> line)
     {
         var end = line.IndexOf("] \""u8);

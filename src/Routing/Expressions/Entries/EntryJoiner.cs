@@ -11,8 +11,8 @@ internal struct EntryJoiner
     /// <summary>The most bytes in a joined entry. A line that does not fit starts a new entry.</summary>
     public const int BytesMax = 64 * 1024;
 
-    /// <summary>A logger writes a message and its trace at once. A trace that starts this many nanoseconds later is a
-    /// crash, and must not hide under an earlier warning.</summary>
+    /// <summary>The longest delay between a log message and a stack trace that joins it, in nanoseconds. A logger
+    /// writes both at once, so a later trace is a separate crash.</summary>
     public const long AnnouncementAgeMax = 2_000_000_000;
 
     /// <summary>The longest gap between two lines of an exception's message, in nanoseconds. Such lines are written at
@@ -20,15 +20,16 @@ internal struct EntryJoiner
     private const long MessageGapMax = 500_000_000;
 
     private TraceGrammar _grammar;
-    private long _timestamp; // of the last line; 0 if it is unknown
+    private long _timestamp; // the timestamp of the last line; 0 if it is unknown
     private int _lines;
     private int _bytes;
-    private bool _isConsole; // .NET's console logger indents the message below its header
+    private bool _isConsole; // the entry is from .NET's console logger, which indents the message below its header
     private ulong _process; // the hash from LinePrefix.Process
     private ulong _request;
     private bool _isObject; // the entry is a record that is printed over several lines
-    private int _memberIndent; // the indentation of that record's top-level fields; 0 before the first field
-    private bool _rejectsTrace; // a crash must not hide under a routine line of the same process
+    // the indentation of the top-level fields of a multi-line record; 0 before the first field
+    private int _memberIndent;
+    private bool _rejectsTrace; // the entry is a routine line, so a following stack trace starts its own entry
 
     /// <summary>The level that the text of the current entry states: that of its first line, else of its trace. An
     /// indented line that states a warning or an error raises a lower one.</summary>
@@ -136,7 +137,8 @@ internal struct EntryJoiner
             || (_grammar.IsAnnounced && (part != TracePart.Indented || _isConsole))
             || part is TracePart.Cause or TracePart.Heading or TracePart.Chain;
         if (_rejectsTrace && !IsInTrace && part >= TracePart.Traceback) mayBeTrace = false;
-        // A daemon repeats an exception without frames, with ordinary lines between the attempts.
+        // End an exception without frames when another exception follows ordinary text. A daemon may repeat it for each
+        // attempt, with ordinary lines in between.
         if (_grammar.IsAfterText && part >= TracePart.Exception) _grammar.EndException();
         if (isSameWriter && mayBeTrace && TryContinue(LineShape.Read(text), text, out level))
         {
@@ -146,7 +148,8 @@ internal struct EntryJoiner
 
         var shape = LineShape.Read(whole) with { Part = part };
         level = part >= TracePart.Traceback && shape.Level < LineLevel.Warn ? LineLevel.Error : shape.Level;
-        // The header of the program's own logger decides which lines may follow. Routine lines skip this second parse.
+        // Parse the text after the prefix again, because the header of the program's own logger decides which lines may
+        // follow. Routine lines skip this second parse.
         if (level >= LineLevel.Warn || TraceGrammar.MentionsFailure(text)) shape = LineShape.Read(text);
         Begin(shape, text, prefix);
         _rejectsTrace = level < LineLevel.Warn || (level == LineLevel.Warn && !TraceGrammar.MentionsFailure(text));

@@ -3,8 +3,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>Detects a level key that is only data and does not state the level of its line, because it is part of a
-/// query, a command line, a dump of settings or a sentence.</summary>
+/// <summary>Detects a key such as <c>level=</c> that is only data and does not state the level of its line, because it
+/// is part of a query, a command line, a dump of settings or a sentence.</summary>
 internal static class LevelMentions
 {
     private const int WordBytesMax = 16;
@@ -16,11 +16,12 @@ internal static class LevelMentions
     {
         None = 0,
 
-        /// <summary>A word such as "with" that cannot end a message, so the pairs after it belong to the
+        /// <summary>A word such as "with" that cannot end a message, so the key=value pairs after it belong to the
         /// sentence.</summary>
         Connective = 1,
 
-        /// <summary>A word that forms a term with the key, as in "log level". It can also end a message.</summary>
+        /// <summary>A word that forms a term with a following level key, as in "log level". It can also end a
+        /// message.</summary>
         Qualifier = 2,
 
         /// <summary>A word such as "config" that introduces a list of pairs after a colon.</summary>
@@ -48,7 +49,8 @@ internal static class LevelMentions
     /// severity='critical')</c>.</summary>
     public static bool IsInCall(ReadOnlySpan<byte> before)
     {
-        if (before.LastIndexOf("#<"u8) > before.LastIndexOf((byte)'>')) return true; // Ruby
+        // inside a Ruby object: #<Name key=value>
+        if (before.LastIndexOf("#<"u8) > before.LastIndexOf((byte)'>')) return true;
         var bracket = before.LastIndexOfAny("(){}"u8);
         if (bracket <= 0 || before[bracket] is (byte)')' or (byte)'}') return false;
         var name = before[..bracket].TrimEnd((byte)'(');
@@ -73,12 +75,13 @@ internal static class LevelMentions
         lead = lead.TrimEnd(" {"u8);
         if (IsOption(lead[(lead.LastIndexOf((byte)' ') + 1)..])) return true;
 
-        // "Failed to rotate log level=error" and "Cannot load config: file=a level=error" are whole messages.
+        // After a failure, the key does state the line's level, as in "Failed to rotate log level=error" and "Cannot
+        // load config: file=a level=error".
         var cues = FindCues(lead);
         var isFailure = cues.HasFlag(Cue.Failure);
         if (lead is [.., (byte)':']) return cues.HasFlag(Cue.Listing) && !isFailure;
 
-        if (isFailure && lead.EndsWith(" to"u8)) return false; // "no server to connect to"
+        if (isFailure && lead.EndsWith(" to"u8)) return false; // a message can end with "to": "no server to connect to"
         var last = Classify(lead[(lead.LastIndexOfAny(WordEnds) + 1)..]);
         return last.HasFlag(Cue.Connective) || (isDirect && last.HasFlag(Cue.Qualifier) && !isFailure);
     }

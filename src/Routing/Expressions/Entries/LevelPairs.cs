@@ -38,7 +38,7 @@ internal static class LevelPairs
     {
         rest = after.TrimStart((byte)' ');
         if (rest is not [(byte)'=' or (byte)':', ..]) return default;
-        // In logfmt, a space after the sign ends an empty value.
+        // Skip the spaces and quotes before the value, except after "key= ", which is an empty value in logfmt.
         var value = rest[1..].TrimStart(after.StartsWith("= "u8) ? default : " >:\"'"u8);
         var length = 0;
         while (length < value.Length && LevelWords.IsWordByte(value[length])) length++;
@@ -57,11 +57,12 @@ internal static class LevelPairs
             if (outerNamesMessage || !IsBesideMessage(before, after)) return false;
         }
 
-        // A pair that is alone on its line belongs to a list of settings or to a query. If it is indented, it can be
-        // the field of a record, and a search finds the record by this line.
+        // An unindented key=value pair that is alone on its line belongs to a list of settings or to a query. An
+        // indented pair still counts, because it can be a field of a multi-line record.
         if (before.IsEmpty && !after.ContainsAnyExcept(" \"',;"u8)) return false;
         if (LevelMentions.IsInQuery(before, sign) || LevelMentions.IsInCall(before)) return false;
-        // Log4j appends the fields of a record as {key=value}.
+        // Inside braces, the key counts only if the object is the log record. {key=value} is exempt, because Log4j
+        // appends a record's fields in that form.
         if (depth > 0 && !sign.SequenceEqual("="u8)) return IsRecord(before, after);
         if (HasKey(after, "msg"u8)) return true;
         if (LevelMentions.IsInShellCommand(before) || LevelMentions.IsThreshold(before, sign, after)) return false;

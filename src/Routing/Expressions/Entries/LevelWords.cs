@@ -3,8 +3,9 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>The last resort of the level rule: a level word that stands out in the text. It is in capitals, in
-/// brackets, before a colon or the value of a level key, and outside URLs, paths and quotes.</summary>
+/// <summary>Finds a level word that stands out in a line's text, as the last resort of level detection. The word must
+/// be in capitals, in brackets, before a colon or the value of a level key, and outside URLs, paths and
+/// quotes.</summary>
 internal static class LevelWords
 {
     /// <summary>Only this many bytes at the start of a line are searched. Later text is payload, and does not state the
@@ -74,7 +75,7 @@ internal static class LevelWords
         var isName = name.Spelling == LevelSpelling.Any || word.SequenceEqual("SEVERE"u8);
         if (name.Level == LineLevel.Unknown || !isName || IsPartOfName(before, after)) return LineLevel.Unknown;
         if (isInCapitals || isInBrackets) return IsSetting(before) ? LineLevel.Unknown : name.Level;
-        // "stack trace:" and "more info:" end a phrase.
+        // Ignore the level words in phrases such as "stack trace:" and "more info:".
         var endsPhrase = name.Level == LineLevel.Trace || before.EndsWith("ore "u8);
         return endsPhrase || IsNothing(after[(colon + 1)..]) ? LineLevel.Unknown : name.Level;
     }
@@ -108,7 +109,8 @@ internal static class LevelWords
         var length = after.IndexOfAny(" \t|:]"u8);
         var tail = length < 0 ? after : after[..length];
         if (head.IndexOfAny("/\\="u8) >= 0 || tail.IndexOfAny((byte)'/', (byte)'\\') >= 0) return true;
-        if (head is [.., >= (byte)'0' and <= (byte)'9', (byte)'-']) return false; // a separator after a time
+        // this hyphen separates a timestamp from the level
+        if (head is [.., >= (byte)'0' and <= (byte)'9', (byte)'-']) return false;
         return head is [.., (byte)'.' or (byte)'-' or (byte)'@' or (byte)'$'] || head.EndsWith("::"u8)
             || (tail is [(byte)'.' or (byte)'-', var next, ..] && IsWordByte(next));
     }
@@ -122,6 +124,6 @@ internal static class LevelWords
         return opens ? at + 1 + line[(at + 1)..].IndexOf(line[at]) : at;
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)] // runs for every byte
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // inlined, because it runs for every byte
     public static bool IsWordByte(byte one) => char.IsAsciiLetterOrDigit((char)one) || one == '_' || one >= 0x80;
 }

@@ -81,7 +81,7 @@ internal ref struct LineHeader
             case '{': return ReadGroup(rest, (byte)'}');
         }
 
-        // A path or a URL can hold any punctuation, and a client chooses it.
+        // A path or a URL ends only at whitespace, because a client can put any punctuation into it.
         var isPath = rest[0] == '/' || rest.StartsWith("http"u8);
         var length = isPath ? rest.IndexOfAny((byte)' ', (byte)'\t') : rest.IndexOfAny(WordEnds);
         var word = length < 0 ? rest : rest[..length];
@@ -159,7 +159,7 @@ internal ref struct LineHeader
         {
             [] => isPlaced,
             [(byte)'!'] or [(byte)'/', >= (byte)'A', _, ..] => isPlaced || isFirst,
-            [(byte)':'] => isFirst && level is LineLevel.Error or LineLevel.Warn, // apt
+            [(byte)':'] => isFirst && level is LineLevel.Error or LineLevel.Warn, // apt writes "E:" and "W:"
             _ => false,
         };
         return isMark ? level : LineLevel.Unknown;
@@ -178,7 +178,8 @@ internal ref struct LineHeader
             return isLevel ? name.Level : LineLevel.Unknown;
         }
 
-        // "0 Error(s)", "1 warning generated" and "Debug mode is off" are sentences.
+        // The word is no level if it is part of a sentence, as in "0 Error(s)", "1 warning generated" and "Debug mode
+        // is off".
         var isCounted = after is [(byte)'(', ..] || (_previous == Field.Number && !_isAfterTime);
         var isSentence = name.Level < LineLevel.Warn && char.IsAsciiLetterUpper((char)bare[0])
             && after is [(byte)' ', >= (byte)'a' and <= (byte)'z', ..];
@@ -214,7 +215,8 @@ internal ref struct LineHeader
         var isTime = Timestamps.IsIn(text);
         var name = FindInGroup(text, isTime);
         if (isTime) NoteTime();
-        if (name.Spelling == LevelSpelling.Capitals) _default = name.Level; // may also name a module
+        // only a default, because a word such as CONFIG may name a module
+        if (name.Spelling == LevelSpelling.Capitals) _default = name.Level;
         else if (name.Level != LineLevel.Unknown)
         {
             IsLevelTag = closer == ']' && rest[(length + 1)..] is not [(byte)':', ..];
@@ -242,7 +244,8 @@ internal ref struct LineHeader
         if (text.Length == 1) return new LevelName(_isAfterTime ? LevelNames.OfLetter(text[0]) : LineLevel.Unknown);
         if (isTime && text is [>= (byte)'A', (byte)' ', >= (byte)'0' and <= (byte)'9', ..])
             return new LevelName(LevelNames.OfLetter(text[0]));
-        if (text.SequenceEqual("System"u8)) return new LevelName(LineLevel.Info, LevelSpelling.Capitals); // MySQL
+        // MySQL's [System] tag
+        if (text.SequenceEqual("System"u8)) return new LevelName(LineLevel.Info, LevelSpelling.Capitals);
         if (text.SequenceEqual("alert"u8) || text.EndsWith(":alert"u8)) return new LevelName(LineLevel.Fatal);
         if (text.IndexOf(" /"u8) >= 0 || text.IndexOf("://"u8) >= 0) return default;
         foreach (var range in text.SplitAny(" :/|#"u8))
@@ -271,7 +274,8 @@ internal ref struct LineHeader
         if (next is [(byte)'|', ..] or [(byte)'-', (byte)' ', ..]) return false;
         if (_previous != Field.Time) return true;
 
-        // The host of a syslog line stands between the time and a tag.
+        // A word after the timestamp is a syslog host name, and not the message, if a tag such as "sshd[1]:" follows
+        // it.
         var length = next.IndexOf((byte)' ');
         var tag = length < 0 ? next : next[..length];
         return tag.IndexOfAny("[:."u8) < 0;

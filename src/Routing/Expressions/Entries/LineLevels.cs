@@ -9,7 +9,8 @@ internal enum LineLevel : byte { Unknown, Trace, Debug, Info, Warn, Error, Criti
 
 /// <summary>Determines the level of a line: from its metadata, else from its labels, else from its text, as
 /// <see cref="LineShape"/> reads it. Prefers Unknown to a wrong guess. Allocates nothing.</summary>
-/// <remarks>The store's index depends on this rule, so changing it needs a new summary version.</remarks>
+/// <remarks>The store's index depends on how levels are detected, so a change needs a new version of the store's
+/// summary format.</remarks>
 internal static class LineLevels
 {
     /// <summary>The name of the structured metadata in which Loki stores the level.</summary>

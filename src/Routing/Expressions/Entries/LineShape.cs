@@ -34,7 +34,8 @@ internal readonly record struct LineShape(
         if (part >= TracePart.Traceback) return new LineShape(LineLevel.Error, part);
         if (part is not (TracePart.None or TracePart.Indented)) return new LineShape(LineLevel.Unknown, part);
 
-        // After " - ", an access log has the user name, which a client chooses.
+        // In an access log, read the header only up to " - ". The user name follows it, and a client could choose one
+        // that looks like a level.
         var access = AccessLine.ReadCommon(line);
         var user = access.IsFound ? line.IndexOf(" - "u8) : -1;
         var header = new LineHeader(user < 0 ? line : line[..user]);
@@ -45,7 +46,8 @@ internal readonly record struct LineShape(
 
         if (part == TracePart.Indented)
         {
-            // Source code and printed objects are indented too, so only a logger's own marks count.
+            // An indented line begins an entry only if it has a logger's timestamp, level tag or level field. Source
+            // code and printed objects are indented too.
             var isLogged = header.IsRecord && header.Record.Level != LineLevel.Unknown;
             var isHeader = header.HasTime || (header.StartsWithLevel && header.IsLevelTag);
             return new LineShape(level, part, isLogged, isHeader, header.HasTime);
@@ -73,7 +75,8 @@ internal readonly record struct LineShape(
         if (stated == LineLevel.Unknown || priority is < LineLevel.Info or > LineLevel.Error) return priority;
         if (priority == LineLevel.Info) return stated;
 
-        // A program may have chosen a higher priority itself, so a word in its sentence does not change that.
+        // The program may have chosen this warning or error priority itself. So override it only with an explicit level
+        // tag or field, or with a higher level in the header.
         var header = new LineHeader(line);
         var isLogged = header.IsLevelTag || header.Record.Level != LineLevel.Unknown;
         return isLogged || header.Level > priority ? stated : priority;

@@ -16,9 +16,10 @@ internal ref struct LogRecord
     private const int DepthMax = 2;
 
     private LineLevel _level;
-    private LineLevel _fallback; // from a field such as severity, which may describe the line's subject, so _level wins
+    // the level from a field such as severity, which may describe the line's subject, so _level wins
+    private LineLevel _fallback;
     private LineLevel _digit; // a level of one digit, which counts as a syslog severity only in GELF
-    private LineLevel _priority; // from the journal's PRIORITY field
+    private LineLevel _priority; // the level from the journal's PRIORITY field
     private LineLevel _nested;
     private LineLevel _enveloped;
     private int _nestedDepthLeft; // how many more levels of nested objects are searched for a record
@@ -26,9 +27,9 @@ internal ref struct LogRecord
     private int _status;
     private bool _hasRequest;
     private bool _isGelf;
-    private bool _isCompact; // Serilog's compact format leaves out the level Information
+    private bool _isCompact; // the record is in Serilog's compact format, which omits the level Information
     private bool _isMongo;
-    private bool _isClusterEvent; // in both formats of loki.source.kubernetes_events, eventRV precedes the type
+    private bool _isClusterEvent; // a Kubernetes event: loki.source.kubernetes_events writes eventRV before the type
 
     private enum Key : byte
     {
@@ -79,7 +80,8 @@ internal ref struct LogRecord
     /// field could describe anything.</summary>
     public static LineLevel FindNested(ReadOnlySpan<byte> json) => ReadNested(json, DepthMax).NestedLevel;
 
-    /// <summary>A text is a record if all its words are pairs, or its leading pairs include the level.</summary>
+    /// <summary>Reads a logfmt record. A text counts as a record if all its words are key=value pairs, or if its
+    /// leading pairs include the level.</summary>
     public static LogRecord ReadLogfmt(ReadOnlySpan<byte> text)
     {
         var record = default(LogRecord);
@@ -181,7 +183,7 @@ internal ref struct LogRecord
     private static Key Classify(ReadOnlySpan<byte> name)
     {
         if (name.SequenceEqual("level"u8)) return Key.Level;
-        // the journal's field; a lower-case "priority" is a job's priority
+        // Only upper-case PRIORITY is the journal's field. A lower-case "priority" usually describes a job.
         if (name.SequenceEqual("PRIORITY"u8)) return Key.Priority;
         if (name.Length > KeyLengthMax) return Key.Other;
         Span<char> lower = stackalloc char[KeyLengthMax];

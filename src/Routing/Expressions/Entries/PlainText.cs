@@ -5,8 +5,8 @@ using System.Text;
 namespace Weir.Routing.Expressions.Entries;
 
 /// <summary>A line as a person reads it: without ANSI sequences, or with its escapes decoded.</summary>
-/// <remarks>Memory is rented only for a line that changes. The store's index depends on these rules, so changing them
-/// needs a new summary version.</remarks>
+/// <remarks>Memory is rented only for a line that changes. The store's index depends on this conversion, so a change
+/// needs a new version of the store's summary format.</remarks>
 internal ref struct PlainText
 {
     private const byte Escape = 0x1b;
@@ -109,7 +109,7 @@ internal ref struct PlainText
             case [(byte)']', .. var rest] when start == 1:
                 var end = rest[..Math.Min(rest.Length, CommandBytesMax)].IndexOfAny((byte)'\a', Escape);
                 return end < 0 ? 0 : rest[end] == '\a' ? end + 3 : rest[end..].StartsWith("\e\\"u8) ? end + 4 : 0;
-            case [(byte)'(', (byte)'B', ..]: return start + 2; // part of `tput sgr0`
+            case [(byte)'(', (byte)'B', ..]: return start + 2; // ESC ( B, which `tput sgr0` writes
             default: return 0;
         }
     }

@@ -7,8 +7,8 @@ internal sealed class RoutineHeaders
     private const int ShapesMax = 4;
     private const int ShapeBytesMax = 96;
 
-    /// <summary>A new beginning is learned only once per this many misses, because learning parses the header a second
-    /// time.</summary>
+    /// <summary>A new line prefix is learned only once per this many lines that match no known prefix, because learning
+    /// parses the header a second time.</summary>
     private const int MissesPerAttempt = 32;
 
     private readonly List<byte[]> _shapes = [];
@@ -30,8 +30,8 @@ internal sealed class RoutineHeaders
         return false;
     }
 
-    /// <summary>Whether the line starts with the shape. Any digit matches any other, except in the first byte, because
-    /// seconds since the epoch must start with 1.</summary>
+    /// <summary>Whether the line starts with a learned prefix (a shape). Any digit matches any other, except in the
+    /// first byte, because seconds since the epoch must start with 1.</summary>
     private static bool HasShape(ReadOnlySpan<byte> line, byte[] shape)
     {
         if (line.Length < shape.Length || line[0] != shape[0]) return false;
@@ -57,8 +57,8 @@ internal sealed class RoutineHeaders
         var isStated = name.Level == header.Level && name.Spelling == LevelSpelling.Any
             && (isBracketed || LevelNames.IsInCapitals(word));
         var shape = line[..(line.Length - header.Message.Length + space + 1)];
-        // If the header has " - ", a pair, a brace, an escape or a line break, the rest of the line can change the
-        // level.
+        // Do not learn a header that has " - ", a key=value pair, a brace, an escape or a line break, because the rest
+        // of the line could then change the level.
         var isSelfContained = shape.IndexOf(" - "u8) < 0 && shape.IndexOfAny("={\n"u8) < 0
             && !PlainText.MayDiffer(shape) && shape.Length <= ShapeBytesMax;
         return isStated && isSelfContained ? shape.Length : 0;

@@ -9,7 +9,7 @@ internal enum TracePart : byte
     None,
     Blank,
 
-    /// <summary>An indented line that is none of the other parts.</summary>
+    /// <summary>An indented line that is not recognized as a frame or any other part of a trace.</summary>
     Indented,
 
     Frame,
@@ -28,7 +28,7 @@ internal enum TracePart : byte
     /// <summary>Belongs to a trace only if one precedes it: <c>#1 {main}</c>.</summary>
     Trailer,
 
-    /// <summary>Only closing brackets.</summary>
+    /// <summary>A line that has only closing brackets.</summary>
     Closer,
 
     /// <summary>The last line that a runtime prints after a crash: <c>Node.js v22.12.0</c>.</summary>
@@ -124,9 +124,9 @@ internal static class StackTraces
             case 'N' when IsPhpWrapper(text): return TracePart.Cause;
             case 'C' or 'D' or 'H' or 'Q' or 'S' when IsPostgresDetail(text): return TracePart.Trailer;
             case 'E' when IsSqlClientTrailer(text): return TracePart.Trailer;
-            // Dropwizard marks each line of a trace.
+            // Dropwizard starts each line of a trace with "! ".
             case '!' when text is [_, (byte)' ', > (byte)'!', ..]: return Classify(text[2..]);
-            // Some senders trim the indentation.
+            // A frame without indentation, because some log senders trim it.
             case 'a' when text.StartsWith("at "u8) && IsCall(text[3..]): return TracePart.Frame;
             default: return ClassifyLocation(text);
         }
@@ -294,7 +294,7 @@ internal static class StackTraces
         var after = text[name.Length..];
         var isException = name.EndsWith("Exception"u8) || name.EndsWith("Throwable"u8) || name.EndsWith("Error"u8)
             || name.IndexOf("Exception$"u8) > 0 // a nested class
-            // in Rails, any class with a namespace
+            // Rails writes "A::B (text):", where any class with a namespace counts.
             || (after.StartsWith(" ("u8) && after.EndsWith("):"u8) && name.Contains((byte)':'));
         if (!isException) return false;
         isQualified = name.IndexOfAny(".:\\"u8) > 0;
@@ -302,7 +302,7 @@ internal static class StackTraces
         // Logback writes ": null" for an exception without a message.
         if (isQualified && after.SequenceEqual(": null"u8)) return true;
         if (after[0] == ':') return !LevelWords.IsNothing(after[1..]);
-        if (after[0] == '[') return name.EndsWith("Exception"u8); // Elasticsearch
+        if (after[0] == '[') return name.EndsWith("Exception"u8); // Elasticsearch writes "SomeException[text]"
         // Node.js writes "Error [ERR_X]: text", .NET "X (0x80004005): text", and Rails "X (text):".
         return (after.StartsWith(" ["u8) && after.IndexOf("]: "u8) > 0)
             || (after.StartsWith(" ("u8) && after.IndexOf("):"u8) > 0);

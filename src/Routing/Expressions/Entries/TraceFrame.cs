@@ -47,7 +47,8 @@ internal readonly ref struct TraceFrame
             if (Path.IsEmpty) return false;
             foreach (var folder in LibraryFolders)
                 if (Path.IndexOf(folder) >= 0) return true;
-            // Rails writes "gem (version) path", and runtimes write "<anonymous>" or "[internal function]".
+            // Library frames are also those that Rails writes as "gem (version) path", and those with a runtime's own
+            // location, such as "<anonymous>" or "[internal function]".
             return Path[0] is (byte)'<' or (byte)'[' || Path.StartsWith("node:"u8) || Path.StartsWith("internal/"u8)
                 || Path.StartsWith("index "u8) || Path.IndexOf(") "u8) > 0;
         }
@@ -97,7 +98,8 @@ internal readonly ref struct TraceFrame
         var name = text[..open];
         if (name[^1] == ' ')
             return text[^1] == ')' ? new TraceFrame(name[..^1], TrimPosition(text[(open + 1)..^1])) : default;
-        // The JVM puts a module and its version before the class. The name of a lambda has a slash too.
+        // Remove the module and version that the JVM puts before the class, up to a slash. Keep the whole name of a
+        // lambda, which has a slash too.
         return new TraceFrame(name.IndexOf("$$"u8) >= 0 ? name : name[(name.LastIndexOf((byte)'/') + 1)..], default);
     }
 

@@ -14,13 +14,13 @@ internal struct TraceGrammar
     private TracePart _lastPart;
     private int _messageLines;
     private int _blankLines;
-    private int _frameIndent; // of the last frame of a Python traceback
+    private int _frameIndent; // the indentation of the last frame of a Python traceback
     private bool _hasTime;
     private bool _hasHeader;
     private bool _isAfterException; // the last line that was not blank is an exception whose message looks complete
-    private bool _isRuby; // an error of Ruby's logger or of Sinatra
-    private bool _isPadded; // consola indents its level, and leaves a blank line before the frames
-    private bool _isBoxed; // Rich draws a box around the frames
+    private bool _isRuby; // the entry is an error from Ruby's logger or from Sinatra
+    private bool _isPadded; // the consola logger indents its level, and leaves a blank line before the frames
+    private bool _isBoxed; // Python's Rich library draws a box around the frames
     private bool _isInlineTraceback; // the traceback's heading was at the end of another line
 
     /// <summary>The kind of line that may continue the entry. Indented lines may continue it too.</summary>
@@ -64,7 +64,7 @@ internal struct TraceGrammar
     /// follow, and no trace has begun yet.</summary>
     public bool IsAnnounced { readonly get; private set; }
 
-    /// <summary>The exception's message may have more lines.</summary>
+    /// <summary>Whether the current exception's message may continue on the next line.</summary>
     public bool IsInMessage { readonly get; private set; }
 
     /// <inheritdoc cref="EntryJoiner.IsExtended"/>
@@ -86,7 +86,8 @@ internal struct TraceGrammar
 
     public void EndMessage() => IsInMessage = false;
 
-    /// <summary>Frames and causes may still follow the exception, but no text and no other exception.</summary>
+    /// <summary>Ends the current exception's message. Frames and causes may still follow, but no more text and no other
+    /// exception.</summary>
     public void EndException()
     {
         if (_state == State.Message) _state = State.Frames;
@@ -118,8 +119,8 @@ internal struct TraceGrammar
         if (_state == State.Python && next == State.Python) next = FollowTraceback(shape.Part, line);
         else if (_state == State.Python && next == State.Frames)
         {
-            // Nothing marks the end of the message. But if the logger writes headers, a line without a header cannot be
-            // a new log message.
+            // Decide whether the exception's message may continue, because Python does not mark its end. If the logger
+            // writes headers, a line without a header cannot be a new log message.
             IsInMessage = _hasHeader || StackTraces.PromisesMore(line);
             IsExtended = _isInlineTraceback;
         }
@@ -129,8 +130,8 @@ internal struct TraceGrammar
     }
 
     /// <summary>Adds a line that <see cref="TryContinue"/> has rejected, if it fits one of the
-    /// <see cref="LoggerLayouts"/>. <see cref="Read"/> does not use these layouts, so that released fingerprints keep
-    /// their values.</summary>
+    /// <see cref="LoggerLayouts"/>. <see cref="Read"/> does not use these layouts, so that error fingerprints match
+    /// those of earlier releases.</summary>
     public bool TryContinueLayout(LineShape shape, ReadOnlySpan<byte> line)
     {
         if (!IsOpen) return false;
@@ -158,7 +159,7 @@ internal struct TraceGrammar
         if (_state == State.NodeThrown && read.Role == TraceRole.Other && text[0] != '^')
             read = TraceLine.ReadException(TraceRole.Detail, text);
 
-        // A logger may have indented the panic.
+        // Classify a Rust panic without its indentation, which a logger may have added.
         if (read.Role == TraceRole.RustPanic) line = text;
         var shape = new LineShape(LineLevel.Unknown, StackTraces.Classify(line));
         if (!TryContinue(shape, line)) Begin(shape, line);
@@ -190,7 +191,8 @@ internal struct TraceGrammar
             : new TraceLine(TraceRole.TracebackSource, text);
     }
 
-    /// <summary>In an exception group, the exception is indented too, but less than its frames.</summary>
+    /// <summary>Returns the state after an indented line of a Python traceback. In an exception group, the final
+    /// exception is indented too, but less than its frames.</summary>
     private State FollowTraceback(TracePart part, ReadOnlySpan<byte> line)
     {
         var text = StackTraces.TrimMargin(line);
@@ -213,7 +215,7 @@ internal struct TraceGrammar
         _blankLines = part == TracePart.Blank ? _blankLines + 1 : 0;
         if (part != TracePart.Blank)
             _isAfterException = part is >= TracePart.Exception or TracePart.Cause && !StackTraces.PromisesMore(line);
-        // After the last frame, Node.js opens a brace for the error's properties.
+        // Treat a frame that ends with "{" as an indented line, because Node.js prints the error's properties after it.
         _lastPart = part == TracePart.Frame && line[^1] == '{' ? TracePart.Indented : part;
         IsInMessage = part switch
         {
@@ -272,7 +274,7 @@ internal struct TraceGrammar
 
     private readonly bool ExpectsIndentedException(ReadOnlySpan<byte> line) => _state switch
     {
-        // "Error: …" can be an ordinary message, which raises the level of its entry.
+        // An indented "Error: …" line can be an ordinary message, so it continues the entry and raises its level.
         State.Plain => IsAnnounced || WasIndented || line.StartsWith("  Error:"u8),
         State.Frames => IsInMessage || _lastPart is not (TracePart.Frame or TracePart.Blank),
         _ => true,
@@ -284,7 +286,8 @@ internal struct TraceGrammar
         State.Message when _isAfterException => null,
         State.NodeThrown or State.Message => State.Message,
         State.Ruby when part == TracePart.RubyException && WasIndented => State.Ruby,
-        // Where lines have no timestamps, "Error: …" is an ordinary message.
+        // An exception may follow a warning or an error. A bare "Error: …" counts only if the entry has a timestamp,
+        // because otherwise it may be a new message.
         State.Plain when IsAnnounced && part == TracePart.RubyException => State.Ruby,
         State.Plain when IsAnnounced && (part == TracePart.Exception || _hasTime) => State.Message,
         _ => null,

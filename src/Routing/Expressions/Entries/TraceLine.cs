@@ -15,8 +15,8 @@ internal enum TraceRole : byte
     /// <summary>The exception that the previous one caused.</summary>
     Wrapper,
 
-    /// <summary>An exception that the released fingerprint ignores, and that only distinguishes kinds of errors: a
-    /// cause as pino prints it, a class without a known suffix in Node.js, or a multi-line message in Rails.</summary>
+    /// <summary>An exception that distinguishes kinds of errors but is not part of the base fingerprint: a cause as
+    /// pino prints it, a class without a known suffix in Node.js, or a multi-line message in Rails.</summary>
     Detail,
 
     /// <summary>An exception outside the chain, with frames and causes of its own.</summary>
@@ -85,7 +85,7 @@ internal readonly ref struct TraceLine(TraceRole role, ReadOnlySpan<byte> text)
         var name = StackTraces.TakeName(exception);
         var isType = exception[name.Length..] is [] or [(byte)':' or (byte)'(' or (byte)'[', ..]
             or [(byte)' ', (byte)'(' or (byte)'[', ..];
-        // The text of a runtime error of Go takes the place of a type.
+        // A Go runtime error gets no type, so that its message identifies it instead.
         var type = isType && !exception.StartsWith("panic: runtime error"u8) ? name : default;
         return new TraceLine(role, text) { Exception = exception, Type = type };
     }

@@ -63,8 +63,8 @@ internal sealed class FieldFinder(Func<ReadOnlySpan<byte>, bool> accepts)
         return unescaped.IsChanged && accepts(unescaped.Bytes);
     }
 
-    /// <summary>In logfmt a value runs to the next space, but in prose such as <c>(uid=0)</c> or <c>uid=0,gid=0</c> it
-    /// ends at punctuation. Both readings count.</summary>
+    /// <summary>Tests an unquoted field value. In logfmt a value runs to the next space, but in prose such as
+    /// <c>(uid=0)</c> or <c>uid=0,gid=0</c> it ends at punctuation, so both readings are tried.</summary>
     private bool TestBare(ReadOnlySpan<byte> text)
     {
         var value = TakeUntil(text, " \t\r\n\"&"u8);
@@ -73,7 +73,7 @@ internal sealed class FieldFinder(Func<ReadOnlySpan<byte>, bool> accepts)
         if (text.StartsWith("\\\""u8)) return accepts(TakeUntil(text[2..], "\\"u8)); // logfmt inside a JSON string
         var trimmed = value.TrimEnd(",;.:!?)]}>'"u8);
         if (trimmed.Length > 0 && trimmed.Length < value.Length && accepts(trimmed)) return true;
-        // A comma before a digit is part of a number.
+        // Also try the value up to its first punctuation, unless that is a comma before a digit, as in 1,000.
         return value.IndexOfAny(Punctuation) is > 0 and var end
             && value[end..] is not [(byte)',', >= (byte)'0' and <= (byte)'9', ..] && accepts(value[..end]);
     }

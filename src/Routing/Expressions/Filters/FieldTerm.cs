@@ -43,7 +43,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
             || (name == Service && ServiceName.FindWorkload(stream) is { } workload && condition.AcceptsText(workload))
             || (name == Service && ServiceName.FindFormerWorkload(stream) is { } pod && condition.AcceptsText(pod));
         if (!isAccepted && name == Service && ServiceName.MayMixWorkloads(stream)) return null;
-        // The label service_name can satisfy service.name, but does not hide a field of that name.
+        // If no label decides the term, return null so that each line is tested. A label service_name that does not
+        // match must not hide a field named service.name.
         return isAccepted || (_label == name && (hasLabel || isService)) ? isAccepted != isNegated : null;
     }
 
@@ -73,8 +74,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         return TestRequest(uncoloured.Bytes) ?? _finder.Test(uncoloured.Bytes, _name) ?? condition.Accepts([]);
     }
 
-    /// <summary>The fields of an access log win over pairs in its user name and in quotes, because a client chooses
-    /// those.</summary>
+    /// <summary>Tests the status, method or path of an access log line. Ignores key=value pairs in the user name and
+    /// inside quotes, because a client chooses those.</summary>
     /// <returns>Null unless the field is status, method or path, and the line is from an access log.</returns>
     private bool? TestRequest(ReadOnlySpan<byte> line)
     {
@@ -107,7 +108,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         }
     }
 
-    /// <summary><c>trace.id</c> and <c>trace_id</c> name the same metadata, as in Loki.</summary>
+    /// <summary>Whether a metadata name is this term's field. As in Loki, <c>trace.id</c> and <c>trace_id</c> name the
+    /// same metadata.</summary>
     private bool IsNamed(ReadOnlySpan<byte> other)
     {
         if (other.Length != _label.Length) return false;

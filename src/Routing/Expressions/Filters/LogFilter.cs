@@ -106,7 +106,8 @@ internal sealed record LogFilter
     public bool DependsOnPod(LabelSet stream) =>
         Fields.Any(field => field.ShownService is not null && field.Decide(stream) is null);
 
-    /// <summary>Whether the level and <see cref="SelectsPod"/> say which lines of a selected stream match.</summary>
+    /// <summary>Whether a line's level and pod alone decide if it matches, so that the lines of this selected stream
+    /// need not be read.</summary>
     public bool IsDecidedByLevelAndPod(LabelSet stream) =>
         !ReadsText && Fields.All(field => field.ShownService is not null || field.Decide(stream) is not null);
 

@@ -162,7 +162,8 @@ internal sealed class LogFilterParser(string text)
         var levels = name is "level" or LineLevels.Detected ? LevelsOf(sign, value, condition) : 0;
         if (LineLevels.IsField(name)) NoteUnknownLevels(name, sign, value, isUnderstood: levels != 0);
         isNegated ^= sign[0] == '!';
-        // A level of the user's own, such as audit, is a value like any other.
+        // A known level narrows the set of wanted levels. A custom level, such as audit, becomes an ordinary field
+        // term.
         if (levels != 0) _levels &= isNegated ? ~levels : levels;
         else if (condition is not null && _at > valueStart)
         {
@@ -227,7 +228,8 @@ internal sealed class LogFilterParser(string text)
         return text[start.._at];
     }
 
-    /// <summary>Between double quotes, <c>\"</c> and <c>\\</c> are one character each.</summary>
+    /// <summary>Reads a string in double quotes or backticks. In double quotes, <c>\"</c> and <c>\\</c> are
+    /// escapes.</summary>
     private string TakeQuoted()
     {
         var (start, quote) = (_at, text[_at]);

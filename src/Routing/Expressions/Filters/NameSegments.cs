@@ -38,7 +38,8 @@ internal static partial class NameSegments
             var segment = name[range];
             var letters = segment.TrimEnd(Digits);
             if (segment.Length - letters.Length > NumberLengthMax) return false;
-            // Programs put an id after a prefix, so the first segment can be any product name, such as neo4j.
+            // Accept any first segment, such as neo4j, because generated ids follow a prefix. Accept short
+            // abbreviations too.
             var isFirst = range.Start.Value == 0;
             if (isFirst || segment.Length <= AbbreviationLengthMax) continue;
             if (letters.ContainsAnyInRange('0', '9') || CountRarePairs(letters) > 1) return false;

@@ -40,7 +40,8 @@ internal static partial class PodNames
     private const string Words = "consumer|database|debugger|exporter|frontend|importer|keycloak|launcher|listener"
         + "|migrator|netshoot|operator|postgres|producer|rabbitmq|receiver|registry";
 
-    /// <summary>Kubernetes cuts a prefix to this length, even within the hash, and adds five letters.</summary>
+    /// <summary>Kubernetes truncates the prefix of a generated pod name to this length, even within the ReplicaSet
+    /// hash, and then adds five random characters.</summary>
     private const int PrefixLengthMax = 58;
 
     private const int TaskIdLength = 8;
@@ -87,7 +88,8 @@ internal static partial class PodNames
         if (!IsOfTask(group)) return false;
         var task = GetWorkloadOfGroup(group);
         if (!name.StartsWith($"{task}-", StringComparison.Ordinal)) return false;
-        // 0.9.0 cut off the last random part of a Jenkins pod, and the hash of an Argo pod.
+        // Try the name with a dummy suffix too, because Weir 0.9.0 cut off the last random part of a Jenkins pod's
+        // name, and the hash of an Argo pod's name.
         string[] pods = [name, $"{name}-bbbbb", $"{name}-1234567890"];
         return pods.Any(pod => FindTask(pod) == task);
     }
@@ -138,7 +140,8 @@ internal static partial class PodNames
         string CreateAlternative(string group)
         {
             if (IsGenerated(group)) return CreateGeneratedPattern(GetWorkloadOfGroup(group));
-            // A node of 0.9.0 reports each pod of a task as a group.
+            // Match all runs of a task. A node of release 0.9.0 reports the name of one pod as the group, so such a
+            // name counts too.
             if (IsOfTask(group) || FindTask(group) is not null)
                 return $"{Regex.Escape(GetWorkloadOfGroup(group))}({TaskId}|{RunId})";
             return group != workload && GetWorkload(group) == workload ? name + Ordinal : Regex.Escape(group);
@@ -182,7 +185,8 @@ internal static partial class PodNames
         return isWord ? start : null;
     }
 
-    /// <summary>Airflow also cuts long names to 63 characters, but keeps the dash before the id.</summary>
+    /// <summary>Whether a 63-character pod name may end with a task id. Airflow cuts long names to that length as
+    /// Kubernetes does, but keeps the dash before the id.</summary>
     private static bool IsCutInTaskId(ReadOnlySpan<char> pod) => FindGenerated(pod) == PrefixLengthMax;
 
     private static int? FindSuffix(Regex suffix, ReadOnlySpan<char> pod)

@@ -51,7 +51,8 @@ internal readonly partial record struct ServiceIdentity(string Scope, string Nam
     public static string GetComposeStem(LabelSet stream) =>
         stream.TryGet("container", out var container) ? ComposeContainer().Match(container).Groups[1].Value : "";
 
-    /// <summary>Compose names a container PROJECT-SERVICE-NUMBER, or PROJECT-SERVICE-run-ID.</summary>
+    /// <summary>Matches the names that Compose gives to containers: PROJECT-SERVICE-NUMBER or
+    /// PROJECT-SERVICE-run-ID.</summary>
     [GeneratedRegex(@"^(/?\w[\w.-]*?)-(?:[0-9]+|run-[0-9a-f]+)$")]
     private static partial Regex ComposeContainer();
 }

@@ -77,7 +77,7 @@ internal static partial class ServiceName
     /// <summary>Returns the name that earlier releases gave to a pod's service. Weir 0.9.0 used the whole pod name if
     /// Kubernetes had not generated it, and 0.10.0 removed some last words. Filters, error ids, silences and receivers
     /// can still have these names.</summary>
-    /// <returns>Null if the name has not changed since.</returns>
+    /// <returns>Null if earlier releases used the same name as this release.</returns>
     public static string? FindFormerWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
         if (!IsNamedAfterPodContainer(stream)) return null;
@@ -109,7 +109,8 @@ internal static partial class ServiceName
         return false;
     }
 
-    /// <summary>SERVICE.SLOT.TASK, or SERVICE.NODE.TASK for a global service. An id has 25 digits of base 36.</summary>
+    /// <summary>Matches the container name of a Docker Swarm task: SERVICE.SLOT.TASK, or SERVICE.NODE.TASK for a global
+    /// service. An id has 25 base-36 digits.</summary>
     [GeneratedRegex(@"^(.+)\.(?:[0-9]+|[0-9a-z]{25})\.[0-9a-z]{25}$")]
     private static partial Regex SwarmTask();
 }

@@ -16,7 +16,8 @@ internal sealed class ServiceTerm(FieldCondition condition, string value)
     private readonly ConcurrentDictionary<LabelSet, bool?> _streams = new();
     private readonly ConcurrentDictionary<(LabelSet Stream, ulong Pod), bool> _pods = new();
 
-    // Without a slash, service=shop* must not select the whole project shop.
+    // The index of the slash in SCOPE/NAME, or -1. Scopes are compared only if there is a slash, so that service=shop*
+    // does not select the whole project shop.
     private readonly int _slash = value.IndexOf('/');
 
     public bool HasScope => _slash > 0;
@@ -87,7 +88,8 @@ internal sealed class ServiceTerm(FieldCondition condition, string value)
         var scope = ServiceIdentity.GetScope(stream);
         if (scope.Length > 0 && scope != WantedScope) return false;
         if (ServiceIdentity.GetComposeStem(stream).TrimStart('/') == $"{WantedScope}-{Required}") return true;
-        // With container_name and no project label, nothing tells the projects apart.
+        // Fall back to the service label alone. If Compose's container_name is set and there is no project label, the
+        // stream does not show its project.
         var mayBeContainer = stream.TryGet("container", out _)
             || !(stream.TryGet("job", out _) || stream.TryGet("filename", out _));
         return mayBeContainer && FindLabel(stream, "service") == Required;

@@ -15,8 +15,8 @@ internal static partial class UnitNames
         return !unit.Contains('@') || !PassingInstance().IsMatch(unit);
     }
 
-    // Matches short-lived instances. In templates other than these, a short number is stable, as in worker@1 and
-    // redis@6379.
+    // Matches short-lived instances of systemd template units. In other templates, a short number is stable, as in
+    // worker@1 and redis@6379.
     [GeneratedRegex(
         """
         ^(user|user-runtime-dir|systemd-coredump)@

@@ -4,8 +4,8 @@ using System.Text;
 namespace Weir.Routing.Expressions.Fingerprints;
 
 /// <summary>Learns which words of error messages are variable data, such as user names. Words are data if more than ten
-/// kinds of one <see cref="ErrorIdentity.Family"/> differ only in them, or if they follow a beginning that more than 40
-/// kinds share. Not thread-safe.</summary>
+/// kinds of errors in one <see cref="ErrorIdentity.Family"/> differ only in them, or if they follow a prefix that more
+/// than 40 kinds share. Not thread-safe.</summary>
 internal sealed class DataWords
 {
     /// <summary>Up to this many kinds of errors that differ in the same words still count as different bugs.</summary>
@@ -15,12 +15,12 @@ internal sealed class DataWords
     /// higher than <see cref="KindsMax"/>, because "Failed to" begins many real causes.</summary>
     public const int TailKindsMax = 40;
 
-    /// <summary>The most kinds that one masked wording adds to the count for <see cref="TailKindsMax"/>. Otherwise one
-    /// error with many names would get a few other errors masked as free text.</summary>
+    /// <summary>The most kinds of errors that one merged message counts as, towards <see cref="TailKindsMax"/>.
+    /// Otherwise one error with many user names would get other errors with the same prefix merged into it.</summary>
     private const int CountedEachMax = TailKindsMax / 2 + 1;
 
-    /// <summary>The most wordings that are kept per shape, and in total (about 5 MB). A full shape evicts an old
-    /// wording, and at the total everything is cleared.</summary>
+    /// <summary>The most <see cref="Wording"/> values that are remembered for one <see cref="Wording.Shape"/>, and in
+    /// total (about 5 MB). At the first limit an old value is evicted, and at the second all are cleared.</summary>
     private const int KeptEachMax = 96, KeptMax = 20_000;
 
     /// <summary>Word hashes that do not count as constant words: 0, which stands for a value, and the levels with which
@@ -35,7 +35,8 @@ internal sealed class DataWords
     private readonly Dictionary<ulong, Kept> _byPath = [];
     private int _count;
 
-    /// <summary>Returns the key that keeps the wordings of different services and tenants apart.</summary>
+    /// <summary>Returns a hash of the tenant and service, which keeps the error messages of different services and
+    /// tenants apart.</summary>
     public static ulong GetScope(string tenant, string service) => ErrorKindId.Of(service, ErrorKindId.Of(tenant, 1));
 
     /// <returns>The wording with its data masked, as far as that is known.</returns>
@@ -98,10 +99,11 @@ internal sealed class DataWords
         _count = 0;
     }
 
-    /// <summary>Wordings with different causes are never compared, so no mask hides a cause.</summary>
+    /// <summary>Returns the key of the group in which messages are compared. It includes the cause, such as "permission
+    /// denied", so that messages with different causes are never merged.</summary>
     private static ulong GetKey(ulong scope, in Wording wording) => scope ^ wording.Shape ^ wording.Cause;
 
-    /// <returns>The oldest wording with the same words around its path.</returns>
+    /// <returns>The first wording that was seen with the same words before and after a file path.</returns>
     private Wording AddPath(ulong scope, in Wording wording)
     {
         if (!_byPath.TryGetValue(scope ^ wording.PathKind, out var path))
@@ -115,7 +117,8 @@ internal sealed class DataWords
         return path.Wording;
     }
 
-    /// <summary>Replaces the wordings that the mask covers by the oldest of them, with the mask.</summary>
+    /// <summary>Merges the wordings that differ only in the words that <paramref name="mask"/> selects. The oldest one
+    /// remains, with those words marked as data.</summary>
     private static Kept Merge(List<Kept> kept, int mask)
     {
         var covered = kept.FindAll(one => one.IsCoveredBy(mask));
@@ -132,8 +135,8 @@ internal sealed class DataWords
         return merged;
     }
 
-    /// <summary>Whether the words in the mask are data. Each of them must vary by itself. Otherwise a different message
-    /// could count as the eleventh kind after ten names, and be hidden among them.</summary>
+    /// <summary>Whether the words that <paramref name="mask"/> selects are variable data. Each of them must vary by
+    /// itself, so that an unrelated message is not merged with ten messages that differ only in a name.</summary>
     private static bool IsData(List<Kept> kept, in Wording wording, int mask)
     {
         if (wording.IsTail(mask)) return IsFreeText(kept, wording, mask);
@@ -146,8 +149,9 @@ internal sealed class DataWords
         return true;
     }
 
-    /// <summary>Whether the tail is free text. Its second word must vary too. Otherwise its first word is a name, and
-    /// the words after it say what happened.</summary>
+    /// <summary>Whether the end of the message, which the bit mask <paramref name="tail"/> selects, is free text. Its
+    /// first two words must both vary. Otherwise the first is a name, and the words after it say what
+    /// happened.</summary>
     private static bool IsFreeText(List<Kept> kept, in Wording wording, int tail)
     {
         var first = BitOperations.TrailingZeroCount(tail);
@@ -162,7 +166,8 @@ internal sealed class DataWords
             hasEnding |= !one.IsDataFrom(first);
         }
 
-        // A few wordings with constant words after a name are a few errors, however many names there are.
+        // It is not free text if there are few kinds, or only a few messages in which constant words follow a variable
+        // name. Those are distinct errors, however many names occur.
         if (kinds <= TailKindsMax || (hasEnding && wordings <= KindsMax)) return false;
         var constants = 0;
         for (var word = 0; word < first; word++)
@@ -190,10 +195,11 @@ internal sealed class DataWords
     {
         public Wording Wording { get; set; } = wording;
 
-        /// <summary>The fingerprints of the first kinds that were merged into this wording.</summary>
+        /// <summary>The fingerprints of the kinds of errors that were merged into this entry, up to
+        /// <see cref="CountedEachMax"/>.</summary>
         public List<ulong> Kinds { get; } = [wording.Fingerprint];
 
-        /// <summary>The mask of the words that differ from the wording that is being added.</summary>
+        /// <summary>A bit for each word in which this entry differs from the message that is being added.</summary>
         public int Difference { get; set; }
 
         public bool IsCoveredBy(int mask) => (Difference & ~mask) == 0;

@@ -12,8 +12,8 @@ internal static class ErrorFingerprint
     /// needs a new version.</summary>
     public const int Version = 1;
 
-    /// <summary>Increased when known families are divided into different kinds or entries, while their bases stay the
-    /// same. It was 0 up to Weir 0.6.0.</summary>
+    /// <summary>The revision of the rules that group errors. It is increased when errors are split differently but keep
+    /// their <see cref="ErrorIdentity.Base"/>. It was 0 up to Weir 0.6.0.</summary>
     public const int Revision = 2;
 
     /// <summary>The most characters in the title of an error.</summary>
@@ -43,8 +43,8 @@ internal static class ErrorFingerprint
     public static ulong GetFormerKind(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         var joiner = default(EntryJoiner);
-        // Weir 0.6.0 joined the repetitions of an exception without frames. The kind of a single exception has not
-        // changed.
+        // Duplicate a one-line exception without frames, because Weir 0.6.0 joined its repetitions into one entry. The
+        // id of a single such exception has not changed.
         var isBare = !entry.Contains((byte)'\n')
             && StackTraces.Classify(new LinePrefix(entry).Text) == TracePart.Exception;
         var former = isBare ? (byte[])[.. entry, (byte)'\n', .. entry] : entry;
@@ -76,7 +76,8 @@ internal static class ErrorFingerprint
         {
             if (!joiner.Add(entry[range]) || !joiner.IsExtended) continue;
             using var first = PlainText.StripColours(TakeLine(entry));
-            // 0.5.0 took no level from a trailing traceback heading
+            // Trim the colon, because Weir 0.5.0 did not treat a line that ends with Python's traceback heading as an
+            // error.
             var level = LineShape.Read(first.Bytes.TrimEnd((byte)':')).Level;
             var wasError = level >= LineLevel.Warn;
             return wasError ? Of(entry[..(range.Start.Value - 1)], metadata) : 0;
@@ -108,8 +109,8 @@ internal static class ErrorFingerprint
         return identity;
     }
 
-    /// <summary>Looks for an exception or an error that is in none of the usual places. Does not change the identity's
-    /// base.</summary>
+    /// <summary>Looks for a stack trace in a logger's own layout, or for an error in a nested field. Does not change
+    /// <see cref="ErrorIdentity.Base"/>.</summary>
     private static void FindCause(ReadOnlySpan<byte> entry, ref ErrorIdentity identity, ErrorTitle? title)
     {
         using var restored = new RestoredTrace(entry);
@@ -135,7 +136,7 @@ internal static class ErrorFingerprint
     {
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
         {
-            // OpenTelemetry keeps the trace out of the line.
+            // OpenTelemetry puts the stack trace into the metadata exception.stacktrace instead of the line.
             if (!pairs.Name.StartsWith("exception"u8) || !pairs.Name.EndsWith("stacktrace"u8)) continue;
             var trace = StackSummary.Read(pairs.Value);
             if (trace.IsComplete) return trace.Identify(0, ref identity, title);
@@ -253,7 +254,7 @@ internal static class ErrorFingerprint
     private static void IdentifyByTemplate(ReadOnlySpan<byte> record, ref ErrorIdentity identity)
     {
         using var template = PlainText.Unescape(ErrorFields.FindString(record, "\"{OriginalFormat}\":"u8));
-        // A template that leaves the cause to a placeholder is the same for all causes.
+        // Skip a template with a placeholder such as {Message}, because it is the same for all causes.
         if (template.Bytes.IsEmpty || template.Bytes.IndexOf("essage}"u8) >= 0) return;
         var unused = default(Wording);
         identity.Family = MessageWords.Hash(0, template.Bytes, ref unused);

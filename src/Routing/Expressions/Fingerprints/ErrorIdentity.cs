@@ -5,11 +5,11 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// <seealso href="docs/formats/error-fingerprint.md"/>
 internal struct ErrorIdentity
 {
-    // A field, because words are added to it in place.
+    // The words of the error's message. It is a field and not a property, because words are added to it in place.
     public Wording Wording;
 
-    /// <summary>The original fingerprint. Stored ids depend on it, so its value never changes. For most entries it
-    /// equals <see cref="Family"/>.</summary>
+    /// <summary>The hash that the first fingerprint version computes. Stored error ids depend on it, so its rules must
+    /// not change. For most entries it equals <see cref="Family"/>.</summary>
     public ulong Base { readonly get; set; }
 
     /// <summary>A hash of where the error happened. While the entry is being read, it is 0 unless it differs from

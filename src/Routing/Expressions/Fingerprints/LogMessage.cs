@@ -26,13 +26,15 @@ internal static class LogMessage
             line = line[(priority + 1)..];
         var header = new LineHeader(line);
         var rest = header.Message;
-        // Pairs after a name are the details of a message: "DB_TIMEOUT op=read".
+        // Without a timestamp or level, key=value pairs after other text are details of a plain message, and not a
+        // record: "DB_TIMEOUT op=read".
         isRecord = header.Record.IsFound
             && (header.IsRecord || header.HasTime || header.Record.Level != LineLevel.Unknown);
         if (isRecord || rest.IsEmpty || StackTraces.IsStart(rest)) return rest;
         if (header.Level is not null) return SkipFields(SkipLevel(rest));
         if (!header.HasTime) return line;
-        // A second tag after syslog's own is the subject of the message: "systemd[1]: web.service: Failed".
+        // The message starts after syslog's own tag, because a second tag is its subject: "systemd[1]: web.service:
+        // Failed".
         var tag = line[..^rest.Length].IndexOf("]: "u8);
         return tag < 0 ? rest : line[(tag + 3)..];
     }
@@ -58,7 +60,8 @@ internal static class LogMessage
             var field = TakeField(text);
             var after = text[field.Length..];
             text = SkipSeparators(after);
-            // A number belongs to the header only if another field follows it: "ERROR 3 jobs failed".
+            // A number belongs to the header only if another header field follows it. In "ERROR 3 jobs failed", it
+            // starts the message.
             if (Timestamps.IsDigits(field)) continue;
             if (!IsField(field, after)) break;
             message = text;
@@ -73,7 +76,7 @@ internal static class LogMessage
         if (field[0] is (byte)'{' or (byte)'"' or (byte)'\'' or >= 0x80 || field.Contains((byte)'=')) return false;
         if (!field.ContainsAny(Letters)) return !field.ContainsAnyInRange((byte)0x80, (byte)0xFF);
         if (after.IsEmpty && field[^1] == ']') return true; // .NET: a category and the id of an event
-        // The name of a logger, or a place in a source file.
+        // A logger's name or a source location is a header field if it has a dot or "::", and a separator ends it.
         var isQualified = field.TrimEnd((byte)'.').Contains((byte)'.') || field.IndexOf("::"u8) > 0;
         var isEnded = field[^1] is (byte)':' or (byte)']' || after is [(byte)'\t', ..]
             || after.TrimStart((byte)' ') is [(byte)':' or (byte)'-' or (byte)'[' or (byte)'>', ..];

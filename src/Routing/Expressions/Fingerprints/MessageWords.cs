@@ -12,8 +12,8 @@ internal ref struct MessageWords
 
     private const int BytesMax = 4096;
 
-    /// <summary>At least this many letters before a colon are a word of their own. No part of an IPv6 or MAC address is
-    /// as long.</summary>
+    /// <summary>The fewest letters before a colon that count as a separate word. The groups of an IPv6 or MAC address
+    /// are shorter, so addresses stay whole.</summary>
     private const int LabelBytesMin = 5;
 
     private static readonly SearchValues<byte> ValueEnds = SearchValues.Create(" \t\n,;"u8);
@@ -59,7 +59,7 @@ internal ref struct MessageWords
     /// hashed into the error's family.</summary>
     public static void List(ReadOnlySpan<byte> text, ref Wording wording)
     {
-        // Ruby appends the object with all its attributes.
+        // Cut the message at "#<", where Ruby appends an object with all its attributes.
         var inspected = text.IndexOf("#<"u8);
         wording = new MessageWords(0, inspected < 0 ? text : text[..inspected], wording, listsWords: true)._wording;
     }
@@ -82,7 +82,8 @@ internal ref struct MessageWords
         return humps * 7 > word.Length && vowels * 4 < word.Length && !IsExceptionName(word);
     }
 
-    /// <summary>Reads the next word or value, and notes the cause if it begins there.</summary>
+    /// <summary>Reads the next word or value. If the operating system's error text, such as "permission denied", begins
+    /// there, records it as the error's cause.</summary>
     private void ReadTowards(SystemText cause)
     {
         var wordsBefore = _words;
@@ -90,7 +91,8 @@ internal ref struct MessageWords
         ReadNext();
         if (_at <= cause.Start) return;
 
-        // Unless words are being listed, constant words go into the family's hash, where no mask can hide the cause.
+        // Record the system's error text as the cause, unless its words went into the family's hash. That hash already
+        // keeps different causes apart.
         var isInValue = _listsWords ? _words == wordsBefore : _hash == hashBefore;
         if (isInValue || _listsWords) _wording.AddCause(cause, isInValue);
     }
@@ -101,7 +103,7 @@ internal ref struct MessageWords
         if (rest[0] == ' ') _at++;
         else if (Classes[rest[0]] != Bytes.None) ReadWord(rest);
         else if (rest[0] >= 0x80) ReadNonAscii(rest);
-        // nginx and Apache append the fields of the request, some of which are optional.
+        // Skip the request fields that nginx and Apache append, because some of them are optional.
         else if (rest.StartsWith(", client: "u8) || rest.StartsWith(", referer: "u8)) SkipRequest(rest);
         else ReadPunctuation(rest);
     }
@@ -123,7 +125,7 @@ internal ref struct MessageWords
         if (word.IsEmpty) return;
         if ((kinds & Bytes.Path) != 0)
         {
-            // PHP separates namespaces with backslashes.
+            // A word with backslashes may be a PHP exception with its namespace, and not a path. Keep its class name.
             if (IsExceptionName(word)) Add(word[(word.LastIndexOfAny("/\\"u8) + 1)..]);
             else SkipPath(word, after);
             return;
@@ -200,7 +202,8 @@ internal ref struct MessageWords
         else if (rest[0] is (byte)'"' or (byte)'\'' or (byte)'`' && !EndsWithLetter(before))
         {
             end = FindClosingQuote(rest, isEscaped: before is [.., (byte)'\\']);
-            // klog and others quote the whole message, and nginx quotes that of a FastCGI program.
+            // Read the quoted text as words if it is the message itself. klog and others quote the whole message, and
+            // nginx quotes the output of a FastCGI program.
             var mayBeMessage = before.IsEmpty || before.EndsWith("stderr: "u8);
             if (mayBeMessage && end > 0 && rest[..end].Contains((byte)' ')) end = -1;
         }
@@ -232,8 +235,8 @@ internal ref struct MessageWords
         else if (_listsWords) AddGap();
     }
 
-    /// <summary>Adds one placeholder for a run of values, so that the words after it have the same position in all
-    /// kinds.</summary>
+    /// <summary>Adds one placeholder for consecutive values, so that later words keep their positions however many
+    /// values a message has.</summary>
     private void AddGap()
     {
         var count = _wording.Count;
@@ -255,9 +258,9 @@ internal ref struct MessageWords
     {
         if ((kinds & Bytes.Digit) != 0) return !IsExceptionName(word);
         if (_expectsName || (_isAfterValue && IsUnit(word)) || Timestamps.IsDateWord(word)) return true;
-        // The first word can be the name of an event, such as "job.fail".
+        // A host or file name is a value, unless it is the first word, which can be an event name such as "job.fail".
         if ((kinds & Bytes.Dot) != 0 && (_words > 0 || _isAfterValue) && IsHostOrFile(word)) return true;
-        // sshd: "for root from 192.0.2.1".
+        // Random ids are values, and so is the user name in sshd's "for root from 192.0.2.1".
         return IsRandom(word) || (_previous.SequenceEqual("for"u8) && after.StartsWith(" from "u8));
     }
 

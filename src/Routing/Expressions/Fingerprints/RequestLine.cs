@@ -24,7 +24,7 @@ internal static class RequestLine
         var request = AccessLine.ReadCommon(line);
         if (request.IsFound) return request;
         request = AccessLine.ReadOther(line);
-        // A record can quote a request in a field.
+        // Ignore a request in a JSON or logfmt line, where it may only be quoted in a field.
         return request.Method.IsEmpty || line.IndexOf("=\""u8) > 0 || line.IndexOf("{\""u8) >= 0 ? default : request;
     }
 

@@ -21,7 +21,7 @@ internal ref struct RestoredTrace
     {
         var isPython = entry.IndexOf(LoggerLayouts.TracebackHeading) >= 0;
         if (!isPython && entry.IndexOf("    at "u8) < 0) return;
-        // In a traceback of several lines, a backslash belongs to the source code.
+        // Decode escapes, except in a multi-line Python traceback, where a backslash belongs to the quoted source code.
         var isEscaped = !isPython || !entry.Contains((byte)'\n');
         using var unescaped = PlainText.Unescape(isEscaped ? entry : default);
         if (isPython) RestorePython(isEscaped ? unescaped.Bytes : entry);
@@ -64,7 +64,8 @@ internal ref struct RestoredTrace
         }
     }
 
-    /// <summary>Rich writes <c>/app/shop.py:6 in pay</c>, and marks the source line among its neighbours.</summary>
+    /// <summary>Converts one row of the box that Python's Rich library draws to a normal traceback line. Rich writes a
+    /// frame as <c>/app/shop.py:6 in pay</c>, and marks its source line with an arrow.</summary>
     private void RestoreBoxedFrame(scoped ReadOnlySpan<byte> row)
     {
         var text = (row.EndsWith("│"u8) ? row[..^"│"u8.Length] : row).Trim((byte)' ');
@@ -84,7 +85,7 @@ internal ref struct RestoredTrace
         var first = entry.IndexOf("    at "u8);
         var exception = first < 0 ? default : FindNodeException(entry[..first]);
         if (exception.IsEmpty) return;
-        // After "Uncaught ", a class of any name is read as an exception.
+        // Add the prefix "Uncaught ", so that the trace parser reads a class of any name as an exception.
         AddLine("Uncaught "u8, exception);
         for (var rest = entry[first..].TrimStart((byte)' '); rest.StartsWith("at "u8);)
         {
@@ -109,7 +110,7 @@ internal ref struct RestoredTrace
             var after = text[StackTraces.TakeName(text).Length..];
             if (!after.StartsWith(": "u8) && !after.StartsWith(" [E"u8)) continue;
             var length = text.IndexOfAny((byte)'\r', (byte)'\n');
-            if (length < 0) length = text.LastIndexOf("\","u8); // the stack is a list of lines
+            if (length < 0) length = text.LastIndexOf("\","u8); // the stack is a JSON array of lines
             return length < 0 ? text : text[..length];
         }
 

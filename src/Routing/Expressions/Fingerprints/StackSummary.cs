@@ -11,10 +11,10 @@ internal ref struct StackSummary
     /// location.</summary>
     private const int TextLengthMax = 160;
 
-    /// <summary>Bytes of an exception's line in a search result or a tail.</summary>
+    /// <summary>The most bytes of an exception's line that are quoted in a search result or a live tail.</summary>
     private const int QuoteBytesMax = 500;
 
-    private ThrownException _first; // empty until a second exception begins
+    private ThrownException _first; // the first exception of a chain; empty until a second exception begins
     private ThrownException _last;
     private ReadOnlySpan<byte> _detail; // the last line with the role TraceRole.Detail
     private Scope _scope;
@@ -75,7 +75,8 @@ internal ref struct StackSummary
         {
             var line = rest[range].TrimEnd(" \r"u8);
             if (line.IsEmpty) continue;
-            // Most lines of a long trace are frames that cannot change the result.
+            // Skip further frames once enough are known, because they cannot change the fingerprint. They are most of a
+            // long trace.
             var isSurplus = summary._last.IsFull && summary._scope == Scope.All && TraceFrame.IsCall(line);
             if (!isSurplus) summary.Add(grammar.Read(line, previous), line, previous);
             if (summary._scope == Scope.None) break;
@@ -129,7 +130,7 @@ internal ref struct StackSummary
         title.Add(place.Function.IsEmpty ? " at " : " in ", place.FileName);
         if (!outer.Text.IsEmpty) title.Add(", caused by ", _detail);
         if (!IsChain || root.Type.EndsWith("ExceptionGroup"u8)) return;
-        // In Node.js, most causes have the same type.
+        // Show the cause's message if its type is plain Error, because most causes in Node.js have that type.
         if (root.Type.SequenceEqual("Error"u8)) title.Add(", caused by ", root.Text);
         else if (!root.Type.SequenceEqual(outer.Type)) title.Add(", caused by ", root.Type);
     }
@@ -198,7 +199,8 @@ internal ref struct StackSummary
 
     private void AddFrame(TraceFrame frame)
     {
-        // Go: a function such as main.handleError is no exception, and the frames above a panic only recover from it.
+        // In Go, a function such as main.handleError may have been mistaken for the exception, so discard it. Also
+        // discard the frames before panic(), which only recover from it.
         if (frame.Function.Overlaps(_last.Text)) _last = default;
         if (!frame.Function.SequenceEqual("panic"u8)) _last.Add(frame, isAbove: false);
         else _last = new ThrownException { Line = _last.Line, Text = _last.Text, Type = _last.Type };

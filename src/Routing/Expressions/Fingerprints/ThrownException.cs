@@ -57,7 +57,8 @@ internal ref struct ThrownException
         hash = usesOwnFrames ? _own.Hash(hash) : _all.Hash(hash);
         if (!usesOwnFrames || Type.IsEmpty) return MessageWords.Hash(hash, Text, ref wording);
         MessageWords.List(Text.StartsWith(Type) ? Text[Type.Length..] : Text, ref wording);
-        // .NET does not say what was null, so only the compiler's number tells the routes of a minimal API apart.
+        // Distinguish errors by their source line. For a .NET NullReferenceException in a minimal API, use the lambda's
+        // generated name instead, because only its number identifies the route.
         var isRoute = Type.SequenceEqual("System.NullReferenceException"u8) && Place.Function.IndexOf("<Main>$"u8) > 0;
         var source = isRoute ? Place.Function : Source;
         if (HasOwnFrames && !source.IsEmpty) wording.Shape = StableHash.Add(wording.Shape, source);

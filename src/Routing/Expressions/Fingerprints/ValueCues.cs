@@ -31,7 +31,8 @@ internal static class ValueCues
                 ((byte)'"' or (byte)'\'') && !before.EndsWith("rror: "u8),
             _ => false,
         };
-        // "503 Service Unavailable", and JavaScript's "cart.items.map is not a function".
+        // An HTTP status before its reason phrase also names the cause, as in "503 Service Unavailable". So do an
+        // Oracle code, and the name in JavaScript's "items.map is not a function".
         isCause |= isStatus && after.TrimStart(" ("u8) is [>= (byte)'A' and <= (byte)'Z', >= (byte)'a', ..];
         return isCause || after.StartsWith(" is not a function"u8) || bare.StartsWith("ORA-"u8) ? bare : default;
     }

@@ -8,34 +8,39 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// <summary>Which unquoted paths with spaces are read as one value.</summary>
 internal enum PathJoining : byte { None, Leading, All }
 
-/// <summary>The words that tell the kinds of a family apart, each as a hash. Words that have proved to be data are
-/// masked, and the wording then stands for all kinds that differ only in them.</summary>
-/// <remarks>A mask from some word to the last possible one is a tail, which covers a text of any length.</remarks>
+/// <summary>The hashed words of an error message, which distinguish errors of one <see cref="ErrorIdentity.Family"/>.
+/// Words that have proved to be variable data are masked, and the value then stands for all errors that differ only in
+/// them.</summary>
+/// <remarks>A "tail" is a mask that selects one word and all words after it, so it matches message endings of any
+/// length.</remarks>
 internal struct Wording
 {
     /// <summary>The most words in a wording. Further words are hashed into the last one.</summary>
     public const int WordsMax = 12;
 
-    /// <summary>The fewest constant words that must precede a masked tail.</summary>
+    /// <summary>The fewest constant words that a message must begin with for the rest of it to be masked as free
+    /// text.</summary>
     public const int BeginningWordsMin = 2;
 
     private const int MaskedMax = 3;
 
-    /// <summary>A bit of <see cref="_causeWords"/> that is set when the cause lies inside a value, and not among the
-    /// words.</summary>
+    /// <summary>A bit of <see cref="_causeWords"/>. It is set when the system's error text lies inside a skipped value,
+    /// such as a quoted string, and not among the hashed words.</summary>
     private const int InValue = 1 << WordsMax;
 
     private const int CauseRevision = 2;
     private const int ShapeDigits = 16;
     private const int WordDigits = 8;
 
-    /// <summary>The possible masks, indexed by the number of words.</summary>
+    /// <summary>The bit masks that can mark a message's words as variable data, indexed by the number of words in the
+    /// message.</summary>
     private static readonly int[][] AllMasks = [.. Enumerable.Range(0, WordsMax + 1).Select(ListMasks)];
 
     private Words _words;
-    private int _causeWords; // a mask of the words that the cause covers
+    private int _causeWords; // a bit for each word that belongs to the system's error text
 
-    /// <summary>A hash of the family and the source line. Only wordings of one shape are compared.</summary>
+    /// <summary>A hash of the error's family and its line of source code. Two messages are compared only if this hash
+    /// is equal.</summary>
     public ulong Shape { readonly get; set; }
 
     public int Count { readonly get; private set; }
@@ -47,8 +52,8 @@ internal struct Wording
     /// lie in a value or in masked words.</summary>
     public ulong Cause { readonly get; private set; }
 
-    /// <summary>The kind that the error has if the words after the start of a path belong to that path; 0 if no word
-    /// can belong to a path.</summary>
+    /// <summary>The error's fingerprint if the words that follow a file path are read as part of a path with spaces; 0
+    /// if the message has no such words.</summary>
     public ulong PathKind { readonly get; set; }
 
     /// <summary>Whether the words after the start of a path have proved to belong to that path. The wording then stands
@@ -61,14 +66,16 @@ internal struct Wording
     /// <summary>Set while words are being added, if some of them may belong to a path.</summary>
     public bool HasPathWords { readonly get; set; }
 
-    /// <summary>The wording as it is hashed before <see cref="CauseRevision"/>.</summary>
+    /// <summary>A copy without the system's error text, which gives the ids from before
+    /// <see cref="CauseRevision"/>.</summary>
     public readonly Wording WithoutCause => this with { Cause = 0, _causeWords = 0 };
 
     /// <summary>The fingerprint of the error's kind. If words are masked, it covers all kinds that differ only in
     /// them.</summary>
     public readonly ulong Fingerprint => IsPathData ? PathKind : Hash(Mask);
 
-    /// <summary>The masks that can apply to this wording: those with the fewest words first, and tails last.</summary>
+    /// <summary>The bit masks that can mark this message's words as variable data. Masks of one to three words come
+    /// first, and then masks for the whole end of the message.</summary>
     public readonly int[] Masks => AllMasks[Count];
 
     public readonly uint this[int index] => _words[index];
@@ -104,8 +111,8 @@ internal struct Wording
     public static bool TryParseHash(ReadOnlySpan<char> text, out ulong hash) =>
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out hash);
 
-    /// <summary>Clears the words, so that an exception found in an unusual place can replace them. Leading paths are
-    /// not joined afterwards, because the released kinds of such exceptions do not join them.</summary>
+    /// <summary>Clears the words, so that an exception that is found later can replace them. It also turns off
+    /// <see cref="PathJoining.Leading"/>, to keep the ids that earlier releases gave to such exceptions.</summary>
     public void Restart() => this = Joining == PathJoining.All ? new Wording { Joining = Joining } : default;
 
     public void Add(ulong word)
@@ -121,7 +128,8 @@ internal struct Wording
         _causeWords |= isInValue ? InValue : (((1 << text.Words) - 1) << (Count - 1)) & GetTail(0);
     }
 
-    /// <summary>Whether the id is that of its kind, or of a row of merged kinds that it can belong to.</summary>
+    /// <summary>Whether the id is that of this kind of error, or of a merged group of kinds that it can belong
+    /// to.</summary>
     public readonly bool HasId(string service, ulong id)
     {
         if (ErrorKindId.Of(service, Hash(Mask)) == id) return true;
@@ -136,7 +144,8 @@ internal struct Wording
     public readonly bool HasId(string service, string id, long revision) => ErrorKindId.TryParse(id, out var parsed)
         && (HasId(service, parsed) || (revision < CauseRevision && WithoutCause.HasId(service, parsed)));
 
-    /// <returns>The shape itself if there are no words and no cause.</returns>
+    /// <returns>The fingerprint, ignoring the words in <paramref name="mask"/>. Equals <see cref="Shape"/> if there are
+    /// no words and no cause.</returns>
     public readonly ulong Hash(int mask)
     {
         var hash = Shape;
@@ -145,7 +154,8 @@ internal struct Wording
         return (_causeWords & (mask | InValue)) == 0 ? hash : StableHash.Combine(hash, Cause);
     }
 
-    /// <returns>The smallest mask that covers both; a tail if their lengths differ.</returns>
+    /// <returns>A bit for each word that differs or is already masked. If the word counts differ, all bits from the
+    /// first such word on are set.</returns>
     public readonly int Compare(in Wording other)
     {
         var mask = Mask | other.Mask;
@@ -172,7 +182,8 @@ internal struct Wording
     public readonly string? FormatMarks() => Cause == 0 && PathKind == 0 ? null
         : string.Create(CultureInfo.InvariantCulture, $"{Cause:x}-{_causeWords:x}-{PathKind:x}-{(IsPathData ? 1 : 0)}");
 
-    /// <summary>Whether the mask is a tail, as opposed to a few of this wording's own words.</summary>
+    /// <summary>Whether the mask selects the whole end of a message, as opposed to at most three individual
+    /// words.</summary>
     public readonly bool IsTail(int mask) => mask >> Count != 0 || BitOperations.PopCount((uint)mask) > MaskedMax;
 
     private readonly int Measure(int mask) => IsTail(mask) ? WordsMax : Count;

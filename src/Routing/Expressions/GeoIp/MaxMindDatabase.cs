@@ -28,7 +28,7 @@ public sealed class MaxMindDatabase
         _nodes = nodes;
         _recordBits = recordBits;
         _isIpv6 = isIpv6;
-        // IPv4 addresses are the last 32 bits below ::/96.
+        // Find the tree node at which IPv4 lookups start. In an IPv6 tree, that is 96 zero bits below the root.
         for (var bit = 0; isIpv6 && bit < (Ipv6Bytes - Ipv4Bytes) * 8 && _ipv4Root < nodes; bit++)
             _ipv4Root = Child(_ipv4Root, 0);
     }
@@ -113,7 +113,8 @@ public sealed class MaxMindDatabase
 
     private bool IsValidBranch(uint target)
     {
-        // No branch leads back to the root, but the unwritten part of a preallocated file does.
+        // A branch to node 0, the root, is invalid. It indicates the zero-filled, unwritten part of a preallocated
+        // file.
         if (target <= _nodes) return target > 0;
         var place = (long)target - _nodes - SeparatorBytes;
         if (place < 0 || place >= Data.Bytes.Length) return false;

@@ -9,7 +9,8 @@ internal sealed class LineMasker
 {
     private const int NoMessage = int.MaxValue;
 
-    /// <summary>Later fields become one wildcard, which leaves room for a message at the end of a long line.</summary>
+    /// <summary>Once the template has this many bytes, further fields that do not identify the line become one
+    /// wildcard. This leaves room for a message at the end of a long line.</summary>
     private const int FieldBytesMax = TemplateWriter.BytesMax / 2;
 
     private static readonly SearchValues<byte> NameBytes =
@@ -68,7 +69,8 @@ internal sealed class LineMasker
                 || (best != NoMessage && Rank(kind, fields.Depth) == best);
             if (!isKey && _template.Length > FieldBytesMax)
             {
-                // The delimiter of the previous value stays, so that the wildcard cannot extend that value.
+                // Keep the delimiter after the previous value, so that the wildcard cannot match more characters of
+                // that value.
                 if (!isSkipping && done > 0) _template.AddLiteral(line[done]);
                 _template.AddWildcard(Template.AnyText);
                 (done, isSkipping) = (fields.Position, true);
@@ -84,14 +86,16 @@ internal sealed class LineMasker
             if (isKey) AddKeyValue(kind, value);
             else _text.AddValue(value);
             (done, isSkipping) = (fields.End, false);
-            // A path at the end of the line has no delimiter, so an empty keyword takes its place.
+            // Mark the end of a URL path at the end of the line with an empty keyword, so that it does not share a
+            // pattern with longer paths.
             if (isKey && kind == WordKind.PathField && done == line.Length) _template.AddKeyword([]);
         }
 
         _text.Add(line[done..], Keywords.Prose);
     }
 
-    /// <summary>Finds the rank of the message, and whether the line describes an HTTP request.</summary>
+    /// <summary>Finds the <see cref="Rank"/> of the field that most likely holds the message, and whether the line
+    /// describes an HTTP request.</summary>
     private static (int Rank, bool IsRequest, bool HasStatus) Survey(ReadOnlySpan<byte> line, bool isJson)
     {
         var (best, hasPath, hasStatus, isHttp) = (NoMessage, false, false, false);
@@ -111,7 +115,8 @@ internal sealed class LineMasker
         return (best, hasPath && (isHttp || line.IndexOf("equest"u8) >= 0 || line.IndexOf("http"u8) >= 0), hasStatus);
     }
 
-    /// <summary>The name identifies a message or level. Parts of a request also need a fitting value.</summary>
+    /// <summary>Classifies a field. A message or level is recognized by its name alone. An HTTP method needs a matching
+    /// value, and a path or status needs both.</summary>
     private static WordKind Classify(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         var kind = Vocabulary.Find(name);

@@ -36,7 +36,8 @@ internal sealed class Pattern
 
     internal string Id => Grouping.Template.FormatId(Key);
 
-    /// <summary>Approximate bytes in both periods. The lightest patterns are evicted first.</summary>
+    /// <summary>The approximate size of the pattern's lines in the current and the preceding period, in bytes. Patterns
+    /// with the lowest weight are evicted first.</summary>
     internal long Weight => Bytes + PreviousLines * Template.Length;
 
     public void AddService(string service)

@@ -11,19 +11,20 @@ internal sealed class PatternTable
 
     private const int RulesMax = 4 * PatternsMax;
 
-    /// <summary>The most sets of variable positions that are tried for a template whose keywords match no
-    /// pattern.</summary>
+    /// <summary>A limit on the combinations of variable word positions that are remembered for templates of one length.
+    /// Each is tried for a line that matches no pattern. Single positions are exempt.</summary>
     private const int PositionSetsMax = 64;
 
     private const int MergeRoundsMax = 8;
 
-    /// <summary>After an eviction, this many new templates are counted as "other" before the next eviction. This keeps
-    /// random text cheap.</summary>
+    /// <summary>After an eviction, this many lines that find the table full are counted as "other" before the next
+    /// eviction. This limits the cost of random text.</summary>
     private const int OverflowsMin = 4 * PatternsMax;
 
     private readonly Dictionary<ulong, Pattern> _patterns = [];
 
-    // The value is the order of discovery. The earliest rule wins, as it did in the merge.
+    // The keyword positions that were found to be variables, with the order of their discovery. If several apply to a
+    // line, the earliest is used, as when the patterns were merged.
     private readonly Dictionary<Variables, int> _rules = [];
     private readonly List<ulong>?[] _positionsByLength = new List<ulong>?[Template.KeywordsMax + 1];
     private readonly ulong[] _hashes = new ulong[Template.KeywordsMax];
@@ -123,7 +124,7 @@ internal sealed class PatternTable
         return true;
     }
 
-    /// <returns>Whether there were more patterns than are kept.</returns>
+    /// <returns>Whether any pattern was evicted.</returns>
     private bool Evict(int kept)
     {
         if (_patterns.Count <= kept) return false;

@@ -47,7 +47,8 @@ internal static class Template
 
     public static string FormatId(ulong key) => (key >> 24).ToString("x10", CultureInfo.InvariantCulture);
 
-    /// <summary>Takes the next gap or keyword. They alternate, and a gap comes first and last.</summary>
+    /// <summary>Removes and returns the template's next part: a keyword, or the text between keywords (a gap). The two
+    /// alternate, and a gap comes first and last.</summary>
     public static ReadOnlySpan<byte> TakePart(scoped ref ReadOnlySpan<byte> rest)
     {
         var end = rest.IndexOf(Mark);
@@ -56,7 +57,8 @@ internal static class Template
         return part;
     }
 
-    /// <summary>Turns keywords into gap text, in place.</summary>
+    /// <summary>Turns the selected keywords into ordinary text that does not identify the pattern, by removing their
+    /// marks in place.</summary>
     /// <param name="positions">Bit n selects keyword n.</param>
     public static Span<byte> Demote(Span<byte> template, ulong positions)
     {

@@ -12,8 +12,8 @@ internal static class TemplateText
     /// <summary>The length of the longest escape plus the final anchor.</summary>
     private const int EscapeLengthMax = 11;
 
-    /// <summary>Reuses the byte of <see cref="Template.Mark"/>, which no longer occurs once the marks are
-    /// removed.</summary>
+    /// <summary>Stands for the wildcard of one URL path segment while an expression is built. It reuses the byte of
+    /// <see cref="Template.Mark"/>, which has been removed by then.</summary>
     private const char SegmentWildcard = (char)Template.Mark;
 
     /// <summary>Renders a template for people, with <c>&lt;*&gt;</c> for each run of wildcards.</summary>

@@ -20,7 +20,7 @@ internal sealed class TemplateUnion
         ReadOnlySpan<byte> own = template;
         while (true)
         {
-            // Skips to the next gap that differs.
+            // Copy the common beginning of both templates, up to the next text between keywords that differs.
             var same = own.SequenceEqual(other) ? own.Length
                 : own[..own.CommonPrefixLength(other)].LastIndexOf(Template.Mark) + 1;
             Add(own[..same]);
@@ -35,7 +35,7 @@ internal sealed class TemplateUnion
         }
     }
 
-    /// <summary>Merges two gaps if they have the same separators. Only the tokens that differ become
+    /// <summary>Merges two texts between keywords if they have the same separators. Only the tokens that differ become
     /// wildcards.</summary>
     private bool TryAddAligned(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
     {
@@ -63,7 +63,8 @@ internal sealed class TemplateUnion
         return true;
     }
 
-    /// <summary>Keeps the names that both gaps have, <c>"name":</c> or <c>name=</c>, and widens the rest.</summary>
+    /// <summary>Merges two texts with different fields. Keeps the field names that both have, <c>"name":</c> or
+    /// <c>name=</c>, and puts wildcards where the rest differs.</summary>
     private void AddCommonFields(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
     {
         var done = 0;
@@ -79,7 +80,8 @@ internal sealed class TemplateUnion
             var name = one[start..(sign + 1)];
             var found = other.IndexOf(name);
             if (found < 0) continue;
-            // The space before a name also ends the previous value, which the wildcard must not extend.
+            // Merge the space before a field name together with the previous value, so that it stays as that value's
+            // delimiter.
             var space = name[0] == ' ' ? 1 : 0;
             AddValues(one[done..(start + space)], other[..(found + space)]);
             Add(name[space..]);
@@ -99,7 +101,8 @@ internal sealed class TemplateUnion
         if (_length > 0 && _bytes[_length - 1] == Template.Mark
             && one.IndexOf(quote) is >= 0 and var end && other.IndexOf(quote) is >= 0 and var otherEnd)
         {
-            // The string that holds the previous keyword keeps its closing quote.
+            // The previous keyword is inside a quoted string. Keep that string's closing quote, and merge the text on
+            // each side separately.
             AddValues(one[..end], other[..otherEnd]);
             Add([quote]);
             AddValues(one[(end + 1)..], other[(otherEnd + 1)..]);
@@ -111,10 +114,10 @@ internal sealed class TemplateUnion
         for (var i = 1; i <= Math.Min(one.Length, other.Length) - head && one[^i] == other[^i]; i++)
         {
             if (Separators.Contains(one[^i])) tail = i;
-            else if (hasFields) break; // equal values of different fields
+            else if (hasFields) break; // an equal value may belong to a different field, so the common suffix ends here
         }
 
-        // The wildcard covers both quotes of a string, or neither.
+        // Widen the differing range, so that its wildcard covers both quotes of a string or neither.
         if (one[head..^tail].Count(quote) % 2 == 1)
         {
             if (one[..head].LastIndexOf(quote) is >= 0 and var opening) head = opening;

@@ -57,7 +57,7 @@ internal sealed class TemplateWriter
             else if ((char)_bytes[at] is not (':' or ',' or '.' or '-' or '+')) break;
         }
 
-        // The padding of a right-aligned number varies with the number.
+        // Let the wildcard absorb repeated spaces before it, because the padding of a right-aligned number varies.
         for (; Written is [.., (byte)' ', (byte)' ']; Length--) wildcard = Template.AnyText;
         _bytes[Length++] = wildcard;
     }

@@ -97,7 +97,8 @@ internal sealed class TextMasker(TemplateWriter template)
         {
             case '\n' when Words > 0 && keywords != Keywords.None:
             case '\\' when Words > 1 && text[at..] is [_, (byte)'n', (byte)' ' or (byte)'\\', ..]:
-                template.AddWildcard(Template.AnyText); // a stack trace belongs to its first line
+                // the line's first text identifies the pattern, so the rest, such as a stack trace, is one wildcard
+                template.AddWildcard(Template.AnyText);
                 return text.Length;
             case '\\' when CountEscapedLetters(text[at..]) is > 0 and var length && keywords != Keywords.None:
                 AddKeyword(text.Slice(at, length));
@@ -185,7 +186,8 @@ internal sealed class TextMasker(TemplateWriter template)
         var (end, seen, ofWord, table) = (start, Traits.None, Traits.None, TraitsOf);
         if (text[start] >= firstOfThreeBytes)
         {
-            // Chinese and Japanese put no space around a number.
+            // A run of non-ASCII characters is one word, because Chinese and Japanese put no space between text and a
+            // number.
             while (end < text.Length && text[end] >= 0x80) end++;
             traits = Traits.Wide;
             return end;

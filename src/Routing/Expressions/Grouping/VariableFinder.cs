@@ -3,26 +3,31 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Routing.Expressions.Grouping;
 
-/// <summary>Keyword positions that hold variables, in templates whose other keywords have this key.</summary>
+/// <summary>The positions of keywords that are really variables, as a bit set. It applies to templates whose remaining
+/// keywords hash to <c>Key</c>.</summary>
 internal readonly record struct Variables(ulong Key, ulong Positions);
 
 /// <summary>Finds keywords that are in fact variables, such as user names: many patterns differ only in them.</summary>
 internal sealed class VariableFinder
 {
-    /// <summary>A URL path with 1/20 of the lines keeps its own pattern, as a health check should.</summary>
+    /// <summary>A URL path with more than 1/20 of the lines of its group is not merged, so that a busy path such as a
+    /// health check keeps its own pattern.</summary>
     private const int BusyPathDivisor = 20;
 
-    /// <summary>A word is rare if another word of its template is in this many times more templates.</summary>
+    /// <summary>A keyword counts as rare, and so as a likely variable, if another keyword of the same template occurs
+    /// in at least this many times as many templates.</summary>
     private const int RareFactor = 16;
 
-    /// <summary>The fewest variants that make a URL path segment a variable, or several keywords at once.</summary>
+    /// <summary>The fewest similar patterns that are needed to merge them when the evidence is weak: they differ in a
+    /// URL path segment or in several keywords, or share only one ordinary keyword.</summary>
     private const int ManyVariants = 16;
 
     // Approximate counts by hash. They avoid allocating a list for each of the many candidate groups with a single
     // member.
     private readonly ushort[] _counts = new ushort[1 << 18];
 
-    /// <summary>Lists groups to merge, the largest first. The caller merges each before it takes the next.</summary>
+    /// <summary>Lists groups of patterns that differ only in variables. Groups with the fewest variables come first,
+    /// and among those the largest. The caller merges each group before it takes the next.</summary>
     public IEnumerable<(Variables Variables, List<Pattern> Members)> Find(Dictionary<ulong, Pattern> patterns)
     {
         List<Candidate> candidates = [.. patterns.Values.Select(pattern => new Candidate(pattern))];
@@ -41,7 +46,7 @@ internal sealed class VariableFinder
             }
         }
 
-        // Single variables come first: they keep more of the text.
+        // Try the groups that differ in only one word first, because their merged pattern keeps more literal text.
         foreach (var (variables, group) in groups.OrderBy(one => BitOperations.PopCount(one.Key.Positions))
             .ThenByDescending(one => one.Value.Count).ThenBy(one => one.Key.Key).ThenBy(one => one.Key.Positions))
         {
@@ -118,8 +123,8 @@ internal sealed class VariableFinder
                 yield return new(Template.GetKey(Words, Rare), Rare);
         }
 
-        /// <summary>Returns how many variants are needed to make these positions variables. The fewer keywords remain,
-        /// the likelier it is that the variants are different messages.</summary>
+        /// <summary>Returns how many patterns must differ only at these keyword positions to be merged. The fewer
+        /// keywords they share, the likelier it is that they are different messages.</summary>
         public int GetVariantsMin(ulong positions) => CountRemaining(positions) switch
         {
             _ when (positions & ~Paths) == 0 => ManyVariants,

@@ -38,7 +38,7 @@ internal readonly ref struct CanonicalJson
 
     private static int WriteNumber(ReadOnlySpan<byte> number, Span<byte> to)
     {
-        // Promtail rounds integers beyond 2^53, which corrupts ids.
+        // Copy integers unchanged. Promtail rounds those beyond 2^53, which corrupts ids.
         var isInteger = number.IndexOfAny(".eE"u8) < 0;
         if (isInteger || !Utf8Parser.TryParse(number, out double value, out _) || !double.IsFinite(value))
         {

@@ -78,8 +78,8 @@ internal static class EscapedQuotes
     private static Vector128<byte> Find(Vector128<byte> block, char unit) =>
         Vector128.Equals(block, Vector128.Create((byte)unit));
 
-    /// <summary>Checks for SSSE3 explicitly, because the native build targets every x86-64 processor and would not use
-    /// the instruction otherwise.</summary>
+    /// <summary>Reorders the bytes of a vector. It checks for SSSE3 explicitly, because the native build targets every
+    /// x86-64 processor and would not use the instruction otherwise.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> Shuffle(Vector128<byte> block, Vector128<byte> places) =>
         Ssse3.IsSupported ? Ssse3.Shuffle(block, places) : Vector128.ShuffleNative(block, places);

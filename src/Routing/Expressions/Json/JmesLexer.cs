@@ -116,7 +116,7 @@ internal sealed class JmesLexer(string text)
         {
             throw new JmesException($"not JSON: {json} at offset {at}");
         }
-        catch (InvalidOperationException) // half a surrogate pair
+        catch (InvalidOperationException) // the string has an unpaired surrogate escape
         {
             throw new JmesException($"not a valid string: {json} at offset {at}");
         }

@@ -93,7 +93,7 @@ public sealed class JmesPath
         {
             error = "malformed JSON";
         }
-        catch (InvalidOperationException) // half a surrogate pair in a string
+        catch (InvalidOperationException) // a string has an unpaired surrogate escape
         {
             error = "malformed JSON";
         }

@@ -43,7 +43,8 @@ internal readonly struct JmesValue
             _ => JmesKind.Null,
         };
         if (Kind == JmesKind.Number) _number = element.GetDouble();
-        if (!double.IsFinite(_number)) (Kind, _number) = (JmesKind.Null, 0); // beyond a double's range
+        // a number beyond a double's range becomes null
+        if (!double.IsFinite(_number)) (Kind, _number) = (JmesKind.Null, 0);
         if (Kind == JmesKind.Boolean) _number = element.GetBoolean() ? 1 : 0;
         if (Kind == JmesKind.String) _content = element.GetString();
     }
@@ -157,7 +158,7 @@ internal readonly struct JmesValue
                 break;
             case JmesKind.Object:
                 writer.WriteStartObject();
-                // Sorted, as Go's encoder does.
+                // Write the members sorted by name, as Go's JSON encoder does.
                 foreach (var (name, value) in Members.OrderBy(member => member.Name, StringComparer.Ordinal))
                 {
                     writer.WritePropertyName(name);

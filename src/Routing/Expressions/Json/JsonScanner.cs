@@ -22,7 +22,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
     /// <summary>The deepest nesting of objects and arrays. A deeper text counts as malformed.</summary>
     public const int DepthMax = 1024;
 
-    // A longer key with escapes is never decoded, because no configuration would name it.
+    // The longest key with escapes that is decoded. A longer one never matches, because no configuration would name it.
     private const int EscapedKeyBytesMax = 1024;
 
     public const int Malformed = -1;
@@ -100,7 +100,8 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
             if ((uint)number < (uint)_keys.Length && _keys[number].IsAt(json, at, node))
             {
                 ref readonly var key = ref _keys[number];
-                at = SkipSpace(json, at + key.Length); // this text may have more blanks after the colon
+                // this line may have more spaces after the colon than the cached key
+                at = SkipSpace(json, at + key.Length);
                 child = key.Child;
             }
             else
@@ -237,7 +238,8 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         for (var isAfterEscape = false; ; isAfterEscape = true)
         {
             at = FindSpecial(json, at);
-            // Promtail's parser checks for control characters only up to the first escape.
+            // Allow control characters after the first escape, because Promtail's parser checks for them only up to
+            // there.
             while (isAfterEscape && at < json.Length && json[at] < ' ') at = FindSpecial(json, at + 1);
             if (at == json.Length) return Malformed;
             if (json[at] == '"') return at + 1;
@@ -319,7 +321,8 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
     {
         if (json.Length - at >= Vector128<byte>.Count)
         {
-            // Without a branch for each digit: numbers differ in length from line to line.
+            // Test 16 bytes at once. A branch for each digit would be mispredicted, because numbers differ in length
+            // from line to line.
             var digits = Vector128.LoadUnsafe(ref MemoryMarshal.GetReference(json), (nuint)(uint)at)
                 - Vector128.Create((byte)'0');
             var others = ~Vector128.Equals(Vector128.Min(digits, Vector128.Create((byte)9)), digits);

@@ -46,7 +46,7 @@ internal ref struct LenientJson(ReadOnlySpan<byte> json)
     public static int DecodeString(ReadOnlySpan<byte> text, Span<byte> to) =>
         HasValidEscapes(text) ? BlankInvalid(to[..JsonLiteral.Unescape(text, to)]) : 0;
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)] // keeps the position in a register
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // inlined, so that the read position stays in a register
     public bool Read()
     {
         var text = _json;

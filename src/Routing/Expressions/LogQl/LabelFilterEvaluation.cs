@@ -25,7 +25,7 @@ public static class LabelFilterEvaluation
     /// <inheritdoc cref="TryRead"/>
     internal static bool TryReadUtf8(ReadOnlySpan<byte> text, NumberUnit unit, out double value)
     {
-        // A whole number means the same in every unit.
+        // Fast path for plain digits, which need no unit conversion.
         var whole = 0L;
         var digits = 0;
         for (; digits < text.Length && digits < ExactDigitsMax && char.IsAsciiDigit((char)text[digits]); digits++)

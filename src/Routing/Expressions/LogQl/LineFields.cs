@@ -67,7 +67,8 @@ internal static class LineFields
             while (pairs.TryNext(out var pair))
             {
                 var value = Encoding.UTF8.GetString(line.Slice(pair.ValueStart, pair.ValueLength));
-                // The scanner lets only JSON's escapes through, and those mean the same in a regular expression.
+                // Regex.Unescape can decode the value, because the scanner accepts only JSON's escapes, which mean the
+                // same in a regular expression.
                 found(Encoding.UTF8.GetString(line.Slice(pair.KeyStart, pair.KeyLength)),
                     pair.IsEscaped ? Regex.Unescape(value) : value);
             }
@@ -115,7 +116,8 @@ internal static class LineFields
         while (members.Read() && !members.IsUnreadable)
         {
             path.Add(DecodeKey(members));
-            // Loki's rules skip the objects that they do not need, so a flaw in one must not hide later fields.
+            // Continue after a malformed nested object. Loki's rules skip the objects that they do not need, so an
+            // error in one must not hide later fields.
             if (members.Value[0] == '{' && path.Count < JsonDepthMax) isWhole &= TryWalk(members.Value, path, found);
             else if (IsScalar(members.Value)) found(path, TextOf(members.Value));
             path.RemoveAt(path.Count - 1);

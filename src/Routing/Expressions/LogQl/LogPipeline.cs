@@ -18,7 +18,8 @@ public sealed class LogPipeline(LogQuery query)
     internal const string SampleError = "SampleExtractionErr";
 
     private readonly Dictionary<string, string> _labels = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _given = new(StringComparer.Ordinal); // names of the stream and the metadata
+    // the label names from the stream and the metadata, before any stage runs
+    private readonly HashSet<string> _given = new(StringComparer.Ordinal);
     private readonly TemplateChance _chance = new(new Random(0));
     private byte[]? _formatted;
 

@@ -94,7 +94,7 @@ public sealed class LogQlParser : LogStageParser
         var sign = Take();
         var isBool = TryTake("bool");
         var matching = ParseMatching();
-        // 2 ^ 3 ^ 2 is 2 ^ 9.
+        // ^ is right-associative: 2 ^ 3 ^ 2 is 2 ^ 9.
         var right = ParseBinary(sign.Is("^") ? level : level + 1);
         if (left is LogQuery || right is LogQuery)
             throw Fault($"{sign.Text} requires metric queries: wrap the log query in count_over_time or rate", sign);

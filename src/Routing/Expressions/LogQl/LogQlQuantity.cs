@@ -6,10 +6,11 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <summary>Durations and sizes as queries write them.</summary>
 public static class LogQlQuantity
 {
-    /// <summary>Longer texts are converted on the heap.</summary>
+    /// <summary>The longest text that is converted in a stack buffer. Longer texts use the heap.</summary>
     internal const int StackLengthMax = 128;
 
-    /// <summary>About 126 years: sums and differences of such times, in nanoseconds, fit into 64 bits.</summary>
+    /// <summary>The longest accepted duration, about 126 years. The sum or difference of two such times, in
+    /// nanoseconds, fits into 64 bits.</summary>
     private const double SecondsMax = 4e9;
 
     private static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");

@@ -77,7 +77,8 @@ public abstract class LogStageParser : LogQlReader
         if (Current.Is("(")) return new LabelFilterStage(ParseEither());
         if (Current.Kind != LogQlTokenKind.Name) throw Fault($"expected a pipeline stage, found {Current}");
         var name = Current.Keyword;
-        // A label may be named like a stage. After a stage without arguments, != and !~ are line filters.
+        // A name before a comparison is a label, even if a stage has that name. But after a stage such as json, != and
+        // !~ start a line filter.
         var precedesLineFilter = name is "json" or "logfmt" or "unpack" or "decolorize" && Next.Text is "!=" or "!~";
         if (Next.IsComparison && !precedesLineFilter) return new LabelFilterStage(ParseEither());
         switch (name)

@@ -11,7 +11,7 @@ internal sealed class BacktrackMatcher(PatternProgram program)
     /// <summary>Bits of the visited table: 32 KiB, the first-level cache of most processors.</summary>
     public const int VisitedMax = 256 * 1024;
 
-    private const int Restore = -1; // marks a job that puts a group's bound back
+    private const int Restore = -1; // marks a stack entry that restores a capture group's offset on backtracking
 
     private readonly Instruction[] _instructions = program.Instructions;
     private readonly (int[] ByInstruction, int Count) _rows = AssignRows(program);
@@ -20,8 +20,8 @@ internal sealed class BacktrackMatcher(PatternProgram program)
 
     private ulong[] _visited = new ulong[16];
 
-    // In a Restore job, Old is the bound's former value. In any other job, it is how many positions before At remain to
-    // be tried.
+    // The backtracking stack. In a Restore entry, Old is a capture group's former offset. In any other entry, it is how
+    // many positions before At remain to be tried.
     private (int Instruction, int At, int Old)[] _jobs = new (int, int, int)[64];
     private int _jobCount;
 
@@ -150,8 +150,8 @@ internal sealed class BacktrackMatcher(PatternProgram program)
     private static bool IsBody(PatternProgram program, int index, int loop) =>
         program.Instructions[index] is { Operation: PatternOperation.Consume } body && body.Next == loop;
 
-    /// <summary>Assigns each fork and join a row of the visited table. Other instructions get -1: they have one
-    /// predecessor, so they cannot be reached more often than it is.</summary>
+    /// <summary>Assigns a row of the visited table to each instruction that branches or has several predecessors. Other
+    /// instructions get -1, because they cannot be reached more often than their only predecessor.</summary>
     private static (int[], int) AssignRows(PatternProgram program)
     {
         var ways = new int[program.Instructions.Length];

@@ -9,8 +9,8 @@ internal static class CaseFolding
     /// <summary>The highest code point that has a case.</summary>
     public const int RuneMax = 0x1E943;
 
-    // Simple foldings that the runtime's invariant mapping leaves out: long s, and the two capital forms of sharp s
-    // and K.
+    // Case pairs that .NET's invariant mapping leaves out: the long s, the capital sharp s, the Kelvin sign and the
+    // Angstrom sign.
     private static readonly (int, int)[] Additional = [('s', 0x17F), (0xDF, 0x1E9E), ('k', 0x212A), (0xE5, 0x212B)];
 
     private static readonly Lazy<Dictionary<int, int[]>> Orbits = new(Build);
@@ -36,7 +36,7 @@ internal static class CaseFolding
 
     private static void Join(Dictionary<int, HashSet<int>> groups, int one, int other)
     {
-        // The dotted capital and the dotless small i fold to nothing in Go.
+        // Skip the Turkish İ and ı, which have no case equivalents in Go.
         if (one == other || one is 0x130 or 0x131 || other is 0x130 or 0x131) return;
         var joined = groups.TryGetValue(one, out var known) ? known : [one];
         joined.UnionWith(groups.TryGetValue(other, out var others) ? others : [other]);

@@ -15,8 +15,8 @@ internal sealed class LazyAutomaton
     /// is reset.</summary>
     public const int CellsMax = 256 * 1024;
 
-    /// <summary>The limit for a large pattern, such as a long list of names, which has a state for each character: 16
-    /// MiB.</summary>
+    /// <summary>The cache limit that replaces <see cref="CellsMax"/> for the largest patterns, 16 MiB. A long list of
+    /// names needs a state for each character.</summary>
     private const int CellsOfListsMax = 4 * 1024 * 1024;
 
     private const int Dead = 0;
@@ -32,7 +32,8 @@ internal sealed class LazyAutomaton
     private readonly int[] _seen;
     private readonly int[] _listed;
     private readonly List<int> _seeds = [];
-    private readonly int[] _starts = new int[4]; // by the kind of the character before; Dead until it is built
+    // the start state for each kind of preceding character; Dead until it is built
+    private readonly int[] _starts = new int[4];
     private readonly bool _seesLines;
     private readonly bool _seesWords;
     private int[] _next;
@@ -123,7 +124,8 @@ internal sealed class LazyAutomaton
             at -= length;
         }
 
-        // The text may go on before the place from which it was searched; assertions must see that.
+        // Take one last step with the character before the search range, if there is one, because assertions such as \b
+        // depend on it.
         var before = from > 0 ? _program.Alphabet.ClassOf(PatternText.RuneBefore(text, from, out _)) : _stride - 1;
         var lastStep = _next[state * _stride + before];
         if (lastStep == 0) lastStep = Build(ref state, before);
@@ -158,7 +160,7 @@ internal sealed class LazyAutomaton
         Array.Clear(_next);
         Array.Clear(_starts);
         _cells = 0;
-        Intern([-1]); // the dead state
+        Intern([-1]); // state 0 is the dead state, from which nothing can match
     }
 
     private int StartAfter(int rune)

@@ -11,11 +11,13 @@ internal sealed class OnePassMatcher
     /// <summary>The most table cells for one pattern, at 12 bytes each. Larger patterns use another matcher.</summary>
     public const int CellsMax = 64 * 1024;
 
-    // An action: which assertions must hold (6 bits), whether a match met before it wins, and the bounds to save.
+    // Each transition has a 64-bit action. Bits 0 to 5 are the assertions that must hold, bit 6 says that a match
+    // ending here takes priority, and the higher bits select the group offsets to save.
     private const int SaveShift = 7;
     private const ulong MatchWins = 1UL << 6;
     private const ulong Assertions = (1UL << 6) - 1;
-    private const ulong AtTextEnd = 1UL << (int)Look.TextEnd; // never holds before a character
+    // the end-of-text assertion, which never holds before a character
+    private const ulong AtTextEnd = 1UL << (int)Look.TextEnd;
     private const ulong NoMatch = 1UL << 63;
     private const int BoundsMax = 56;
 
@@ -23,7 +25,8 @@ internal sealed class OnePassMatcher
     private readonly List<int> _nodes = [];
     private readonly Dictionary<int, int> _nodeOf = [];
     private readonly int _classCount;
-    private int[] _next = []; // (next node + 1), negative where the step has an action or a match to record; 0: none
+    // the transition table: next node + 1, negated if there is an action or a match to record; 0 for no transition
+    private int[] _next = [];
     private ulong[] _actions = [];
     private ulong[] _matches = [];
     private AsciiRun?[] _loops = []; // by node: the characters that lead back to the same node without an action

@@ -7,8 +7,8 @@ internal sealed class PatternCompiler
     /// steps per character of text. The lists of metric names in Helm charts have 13,000.</summary>
     public const int InstructionsMax = 250_000;
 
-    /// <summary>The limit on instructions times group bounds. <see cref="ThreadMatcher"/> stores a number for each
-    /// combination.</summary>
+    /// <summary>The largest allowed product of a pattern's instruction count and its number of group offsets.
+    /// <see cref="ThreadMatcher"/> stores a number for each combination.</summary>
     public const int BoundCellsMax = 100_000_000;
 
     private readonly List<Instruction> _instructions = [];

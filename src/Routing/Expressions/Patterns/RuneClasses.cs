@@ -30,7 +30,7 @@ internal static class RuneClasses
         ["xdigit"] = RuneRanges.Of(('0', '9'), ('A', 'F'), ('a', 'f')),
     };
 
-    // Scripts are no part of the runtime's Unicode data; these are the ones that occur in log patterns.
+    // The code points of the Unicode scripts that occur in log patterns. .NET has no data on scripts.
     private static readonly Dictionary<string, RuneRanges> Scripts = new(StringComparer.Ordinal)
     {
         ["Latin"] = RuneRanges.Of(('A', 'Z'), ('a', 'z'), (0xAA, 0xAA), (0xBA, 0xBA), (0xC0, 0xD6), (0xD8, 0xF6),

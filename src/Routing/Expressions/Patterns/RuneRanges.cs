@@ -25,7 +25,7 @@ internal sealed class RuneRanges
     {
         var set = new RuneRanges();
         foreach (var (low, high) in ranges) set.Add(low, high);
-        set.Normalize(); // shared sets are read from many threads
+        set.Normalize(); // sort now, because shared sets are later read from many threads
         return set;
     }
 

@@ -43,7 +43,7 @@ internal sealed class ThreadMatcher
                     held.CopyTo(bounds);
                     bounds[1] = at;
                     isFound = true;
-                    break; // what follows has lower priority
+                    break; // the remaining threads have lower priority than this match
                 }
 
                 if (runeClass >= 0 && instruction.Operation == PatternOperation.Consume

@@ -21,7 +21,7 @@ internal sealed class SemanticRange
         {
             call.Run.Spend(1);
             var bounds = new List<Bound>();
-            // "1.2 - 1.4" is a range where the dash stands alone.
+            // Split into words. A dash that stands alone, as in "1.2 - 1.4", forms a range.
             var words = choice.Replace(",", " ", StringComparison.Ordinal)
                 .Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
             for (var i = 0; i < words.Length; i++)

@@ -38,7 +38,8 @@ internal sealed class HintedPipeline
         _general = new LogPipeline(query);
     }
 
-    /// <summary>How much of the query is evaluated on the slots, without <see cref="LogPipeline"/>.</summary>
+    /// <summary>How much of the query is evaluated on <see cref="LabelSlots"/>, without
+    /// <see cref="LogPipeline"/>.</summary>
     private enum Coverage : byte { Rejections, LeadingStages, AllStages }
 
     /// <summary>Labels after the stages. Only the wanted ones are reliable.</summary>

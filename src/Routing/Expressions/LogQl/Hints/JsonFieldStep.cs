@@ -2,10 +2,10 @@ using Weir.Routing.Expressions.Json;
 
 namespace Weir.Routing.Expressions.LogQl.Hints;
 
-/// <summary><c>| json</c> without arguments. Checks the whole line, and takes only the fields that have a slot.
-/// </summary>
-/// <remarks><c>a_b</c> can be spelled <c>"a.b"</c> or nested, and the first such field counts, so it follows a
-/// <see cref="NameTree"/> instead of <see cref="JsonPaths"/>.</remarks>
+/// <summary>Runs <c>| json</c> without arguments. Checks the whole line, but extracts only the fields that are tracked
+/// in <see cref="LabelSlots"/>.</summary>
+/// <remarks>The label <c>a_b</c> can come from the key <c>"a.b"</c> or from a nested object, and the first such field
+/// counts. So keys are looked up in a <see cref="NameTree"/> instead of <see cref="JsonPaths"/>.</remarks>
 internal sealed class JsonFieldStep(LabelSlots slots)
 {
     private const int EscapedKeyBytesMax = 1024;
@@ -20,7 +20,8 @@ internal sealed class JsonFieldStep(LabelSlots slots)
         return _hasUnreadKey ? StepOutcome.Undecided : StepOutcome.Passed;
     }
 
-    /// <param name="prefix">The tree node for the keys of the enclosing objects; null if they lead to no slot.</param>
+    /// <param name="prefix">The trie node for the keys of the enclosing objects; null if no wanted label starts with
+    /// them.</param>
     private bool TryRead(ReadOnlySpan<byte> json, NameTree? prefix, int depth)
     {
         var isWhole = true;

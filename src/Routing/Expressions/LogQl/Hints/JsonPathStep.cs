@@ -3,7 +3,8 @@ namespace Weir.Routing.Expressions.LogQl.Hints;
 /// <summary><c>| json label="path"</c>. Reads the line only as far as the paths lead.</summary>
 internal sealed class JsonPathStep(JsonLineStage stage, LabelSlots slots)
 {
-    // A path whose label is not used can still set the error.
+    // The JSON paths to look up. A path whose label is unused is kept if the query reads __error__, because a failed
+    // lookup sets that label.
     private readonly Field[] _fields =
     [
         .. stage.Paths.Select(one => new Field(slots.Find(one.Label), one.Path))

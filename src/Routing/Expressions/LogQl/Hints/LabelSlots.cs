@@ -7,7 +7,7 @@ using Weir.Routing.Expressions.Json;
 namespace Weir.Routing.Expressions.LogQl.Hints;
 
 /// <summary>The values that a fixed set of labels has for the current line, as UTF-8 in a reused buffer. A label is
-/// known by its slot, and writes to slot -1 are ignored.</summary>
+/// addressed by its index, called a slot. Writes to slot -1 are ignored.</summary>
 internal sealed class LabelSlots
 {
     private const string Extracted = "_extracted";

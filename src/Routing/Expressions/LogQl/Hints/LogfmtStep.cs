@@ -5,7 +5,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Expressions.LogQl.Hints;
 
-/// <summary><c>| logfmt</c>, with or without arguments. Takes only the pairs that have a slot.</summary>
+/// <summary>Runs <c>| logfmt</c>, with or without arguments. Extracts only the pairs that are tracked in
+/// <see cref="LabelSlots"/>.</summary>
 internal sealed class LogfmtStep
 {
     private readonly LogfmtLineStage _stage;
@@ -14,7 +15,8 @@ internal sealed class LogfmtStep
     /// <summary>The fields that the stage's arguments name; null if the stage has no arguments.</summary>
     private readonly Field[]? _fields;
 
-    /// <summary>The keys of the arguments; without arguments, the names of the slots.</summary>
+    /// <summary>A trie of the logfmt keys to extract: those in the stage's arguments or, if there are none, all tracked
+    /// label names.</summary>
     private readonly NameTree _keys;
 
     public LogfmtStep(LogfmtLineStage stage, LabelSlots slots)

@@ -7,7 +7,7 @@ namespace Weir.Routing.Expressions.LogQl.Hints;
 /// building the string, and rejects most other fields at their first letter.</summary>
 internal sealed class NameTree
 {
-    /// <summary>Bit n stands for the ASCII letter 64 + n.</summary>
+    /// <summary>A bit set of all ASCII letters, in which bit n stands for the character with code 64 + n.</summary>
     private const ulong AllLetters = 0x07ff_fffe_07ff_fffe;
 
     private ulong _deadEnds = AllLetters;
@@ -35,7 +35,8 @@ internal sealed class NameTree
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Excludes(byte first) => first >> 6 == 1 && ((_deadEnds >> (first - 64)) & 1) != 0;
 
-    /// <summary>Follows the key that begins a name. A leading digit gets an underscore before it.</summary>
+    /// <summary>Looks up a top-level key in the trie. A leading digit gets an underscore before it, as in label
+    /// names.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public NameTree? FollowFirst(ReadOnlySpan<byte> key) =>
         char.IsAsciiDigit((char)key[0]) ? Step('_')?.Follow(key) : Follow(key);

@@ -15,8 +15,8 @@ internal enum StepOutcome : byte
 /// <summary>A stage of a query that works on <see cref="LabelSlots"/>.</summary>
 internal delegate StepOutcome SlotStep(ReadOnlySpan<byte> line);
 
-/// <summary>Turns stages into steps, which do what <see cref="LogPipeline"/> does for the labels that have a slot.
-/// </summary>
+/// <summary>Compiles the stages of a query into <see cref="SlotStep"/> delegates. They give the results of
+/// <see cref="LogPipeline"/>, but only for the labels in <see cref="LabelSlots"/>.</summary>
 internal static class SlotSteps
 {
     public static bool Supports(LogStage stage) => stage is LineFilterStage or LabelFilterStage or JsonLineStage

@@ -27,7 +27,7 @@ internal static class UsedLabels
             case LabelFormatStage formats:
                 return formats.Labels.All(format => TryAdd(format.Parts, format.Template, names));
             default:
-                // Whether keep and drop remove a label depends on no other label.
+                // These stages add no labels to the list. Even keep and drop test only the label that they may remove.
                 return stage is LineFilterStage or JsonLineStage or LogfmtLineStage or UnpackStage
                     or DecolorizeLineStage or RegexpCaptureStage or PatternCaptureStage or LabelListStage;
         }
