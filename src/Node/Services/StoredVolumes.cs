@@ -68,8 +68,8 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
             Bytes = tallies.Sum(tally => tally.Bytes),
             FirstLineAgeMs = GetAgeMs(first),
             LastLineAgeMs = GetAgeMs(tallies.Max(tally => tally.Last)),
-            // How far back the counts are complete. It can exceed the store's general range, because the store keeps
-            // the lines of small services for longer.
+            // The store's reserve keeps the lines of small services for longer, so their counts can reach back further
+            // than the other services' counts.
             CoveredMs = GetAgeMs(Math.Min(first, scan.CompleteFrom)),
         };
 

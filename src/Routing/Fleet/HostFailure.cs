@@ -20,7 +20,7 @@ internal static class HostFailure
                 && fault["endpoints"].Split(' ').Contains(lane.SpooledAs.Length > 0 ? lane.SpooledAs : lane.Endpoint))
             .Select(lane => LanePauses.IdOf(
                 lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant));
-        // One lane is enough, because a single move takes the lines from all endpoints that share them.
+        // Report only the first lane, because moving one lane moves the lines for all endpoints that share them.
         return fault.With("lane", lanes.FirstOrDefault());
     }
 }

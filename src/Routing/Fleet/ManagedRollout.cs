@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>Advances a rollout from the states that managed hosts report. A new coordinator can continue from those
-/// states and the record alone. Not thread-safe.</summary>
+/// <summary>Advances a rollout from the states that managed hosts report. If another writer takes over, it needs only
+/// those states and the stored <see cref="RolloutRecord"/>. Not thread-safe.</summary>
 /// <param name="nextId">The revision that is rolled out.</param>
 /// <param name="previousId">The revision that hosts run until their wave, and after a rollback.</param>
 /// <param name="find">Reads a revision; null while this writer lacks its files.</param>
@@ -16,16 +16,16 @@ internal sealed class ManagedRollout(
     /// <summary>How long a host may take, in addition to its trial, to restart or to find another writer.</summary>
     public static readonly TimeSpan ReportWithin = TimeSpan.FromMinutes(1);
 
-    /// <summary>For each this many hosts that passed, one host may vanish during its trial, because large fleets lose
-    /// hosts daily.</summary>
+    /// <summary>One host may stop reporting during its trial for every 100 hosts that passed, without failing the
+    /// rollout. Large fleets lose hosts daily.</summary>
     private const int PassedPerLost = 100;
 
     /// <summary>How long a host waits for a sample line to check the revision with. Quiet hosts delay every wave, so
     /// they get the shorter time.</summary>
     private const int QuietWaitMs = 8_000, BurstWaitMs = 20_000;
 
-    /// <summary>Limits on the size of a rollout's record, which is stored on every writer, and whose reason comes from
-    /// a host.</summary>
+    /// <summary>The most canary ids, and the longest failure reason, in a <see cref="RolloutRecord"/>. Every writer
+    /// stores the record, and the reason comes from a host.</summary>
     private const int StoredCanariesMax = 100, ReasonLengthMax = 1000;
 
     private readonly Dictionary<string, DateTimeOffset> _admittedAt = [];
@@ -51,7 +51,8 @@ internal sealed class ManagedRollout(
     public RolloutRecord Advance(RolloutRecord record, IReadOnlyList<Member> members, DateTimeOffset now)
     {
         foreach (var id in record.Canaries) _admittedAt.TryAdd(id, now);
-        // A canary without lines would prove little, and hosts of 0.3.0 check less.
+        // Order the hosts by their suitability as canaries. Hosts with log lines come first, and then those newer than
+        // 0.3.0, which check a revision more thoroughly.
         var hosts = members.Where(host => Changes(host) || host.State.Managed?.Rollout == record.Id)
             .OrderByDescending(host =>
                 (RolloutWaves.HasLines(host), host.State.Managed.HasHadLines, RolloutWaves.GetLineRate(host) >= 1))
@@ -61,7 +62,8 @@ internal sealed class ManagedRollout(
         if (advanced.Controls is { } controls)
             controls.FailuresMax = Math.Max(controls.FailuresMax, controls.FailuresPercent * hosts.Count / 100);
 
-        // After a restart of all writers, a canary may not have reconnected yet.
+        // Wait for canaries that are not connected, until they are overdue. After a restart of all writers, they may
+        // not have reconnected yet.
         var unheard = record.Canaries.Except(members.Select(host => host.Id)).ToList();
         var overdue = unheard.FindAll(id => IsOverdue(id, record, now));
         var failed = ListFailures(hosts);
@@ -71,7 +73,8 @@ internal sealed class ManagedRollout(
 
         advanced.Canaries.Clear();
         if (hosts.Exists(host => host.IsOpen)) Admit(advanced, hosts, now);
-        // A revision that no host has accepted must not become the one for hosts that join later.
+        // Roll back if no host has passed. Otherwise hosts that join later would get a revision that nobody has
+        // accepted.
         else if (hosts.Count > 0 && !hosts.Exists(host => host.Phase == HostPhase.Passed))
             return RollBack(advanced, hosts[0]);
         else advanced.State = RolloutState.Complete;
@@ -82,7 +85,8 @@ internal sealed class ManagedRollout(
     /// null.</returns>
     public RunRevision? FindOrder(RolloutRecord record, Member host)
     {
-        // A writer that lacks the newest decisions must not undo them.
+        // Send no order to a host that runs a newer rollout, because this writer may not have received the newest
+        // decisions.
         if (host is not { IsLive: true, State.Managed: { } state } || state.Rollout > record.Id) return null;
         var isNext = record.State == RolloutState.Complete || (record.State == RolloutState.Running
             && (_admittedAt.ContainsKey(host.Id) || state.Rollout == record.Id || HasFailed(state, record.Id)));
@@ -91,7 +95,8 @@ internal sealed class ManagedRollout(
         var file = revision.FindFile(host) ?? "";
         if (HasFailed(state, id) || (state.Rollout == id && state.File == file && state.Failure.Length == 0))
             return null;
-        // Outside the waves, a host that collects nothing yet has nothing better to revert to.
+        // A host that collects nothing yet gets the revision without a trial, because it has nothing to revert to. This
+        // does not apply while it is part of a running rollout's wave.
         var isNewHost = state.File.Length == 0 && host.State.Destinations.Count == 0
             && !(isNext && record.State == RolloutState.Running);
         var rollbackConsentMs = FindRollbackConsentMs(id);
@@ -111,7 +116,8 @@ internal sealed class ManagedRollout(
     public bool Changes(Member host) => host.State.Managed is { } state
         && (FindText(_next, host) != FindText(_previous, host) || isUnknown(state.Rollout));
 
-    /// <summary>The chosen canaries go first, then a canary for each file that needs one, and then the waves.</summary>
+    /// <summary>Selects the hosts that get the new revision next: first the operator's canaries, then a canary for each
+    /// file that needs one, and then growing waves of hosts.</summary>
     private void Admit(RolloutRecord record, List<RolloutHost> hosts, DateTimeOffset now)
     {
         var isSupervised = record.Controls is { PausesAfterCanary: true } or { Canaries.Count: > 0 };
@@ -152,7 +158,8 @@ internal sealed class ManagedRollout(
         var phase = HasFailed(state, record.Id) ? (state.HasDeclined ? HostPhase.Declined : HostPhase.Failed)
             : state.Rollout != record.Id ? HostPhase.Waiting
             : state.IsOnTrial ? HostPhase.OnTrial : HostPhase.Passed;
-        // A host reports its trial before it loads the file, so only one that vanished afterwards may have crashed.
+        // Skip a host that is offline before its trial, or that left normally during it. A host that vanishes during
+        // its trial stays tracked, because the new file may have crashed it.
         var isOffline = phase == HostPhase.Waiting ? !host.IsLive
             : phase == HostPhase.OnTrial && host.Condition == MemberCondition.Left;
         if (isOffline || phase is not (HostPhase.Waiting or HostPhase.OnTrial)) _admittedAt.Remove(host.Id);

@@ -47,7 +47,8 @@ internal sealed class Revision
     {
         var managed = host.State.Managed;
         if (managed is null) return null;
-        // By default, a node is named after its host up to the first dot. Any other name was chosen to replace it.
+        // Match by the full host name, unless the operator gave the node another name than the default, which is the
+        // host name up to the first dot.
         var hasDefaultName = FileSelection.Shorten(managed.HostName) == host.State.Name;
         var name = hasDefaultName ? managed.HostName : host.State.Name;
         return FileSelection.FindForHost(_names, host.Id, name, managed.Attributes);

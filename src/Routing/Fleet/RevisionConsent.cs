@@ -67,7 +67,8 @@ internal sealed class RevisionConsent
 
     public void NoteRun(RunRevision order) => Add(Revision.Hash(order.Text), null);
 
-    /// <summary>A refusal also replaces an earlier run, because the host's lines may have changed since.</summary>
+    /// <summary>Records that the host declined the order's file. This replaces the record of an earlier run, because
+    /// the host's lines may have changed since then.</summary>
     public void NoteDeclined(RunRevision order, Fault fault)
     {
         var hash = Revision.Hash(order.Text);

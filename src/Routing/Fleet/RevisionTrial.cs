@@ -35,7 +35,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     /// <summary>How long the end of a trial waits for the responses to its last lines.</summary>
     private static readonly TimeSpan ResponseMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>Routes that failed revisions have left behind. They do not excuse the same mistake again.</summary>
+    /// <summary>The destinations and tenants that failed revisions introduced. Their remaining lanes must not count as
+    /// existing ones, or a later revision with the same mistake would pass.</summary>
     private readonly HashSet<(string Destination, string Tenant)> _blamedRoutes = [];
 
     private volatile Rejection? _rejection;
@@ -43,7 +44,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
 
     public HostTraffic ReadTraffic() => read().Traffic;
 
-    /// <summary>The routes of failed revisions that still have a backlog, and so outlive a restart.</summary>
+    /// <summary>Lists the destinations and tenants that failed revisions introduced and that still have a backlog, so
+    /// their lanes survive a restart.</summary>
     public List<(string Destination, string Tenant)> ListLeftovers() =>
         [.. read().Lanes.Where(lane => lane.BacklogFragments > 0).Select(GetRoute).Intersect(_blamedRoutes)];
 
@@ -78,7 +80,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         var (before, began) = (read(), time.GetUtcNow());
         _blamedRoutes.IntersectWith(before.Lanes.Select(GetRoute));
         var late = before.Lanes.Where(IsLate).Select(GetRoute).ToHashSet();
-        // The dead letters of a reverted revision do not excuse the next one.
+        // Ignore dead letters during the trial if the host recently had some already, unless a reverted revision caused
+        // those.
         var expectsLetters =
             _rejection?.At is { } earlier && earlier > _blamedUntil && began - earlier < LaneStatus.Lately;
         if (await loadNext() is { } error) return error;
@@ -101,7 +104,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         var silence = time.GetElapsedTime(activeAt);
         if (!expectsData || silence < duration / 2 || silence < BaselinePeriods * BusyPeriod
             || vitals.Components.Any(one => one.Health.State == HealthState.Blocked)) return null;
-        // The application may have gone quiet by itself. The revision is at fault only if the old one still reads.
+        // No data was read, but the application may have gone quiet by itself. So load the previous revision, and blame
+        // the new one only if data flows again.
         return await loadPrevious() is null && await MeasureBusyAsync(ConfirmationPeriods, cancel)
             ? RolloutFaults.StoppedReading.Create().With("silence", silence) : await loadNext();
     }
@@ -115,7 +119,7 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         && (kind == LaneFaults.TenantHeld || kind == LaneFaults.TenantUnusable || kind == LaneFaults.Unrouted
             || kind == LaneFaults.TenantForbidden || kind == LaneFaults.NoDestination);
 
-    // The age of a backlog is rounded down to seconds.
+    // Whether a lane is still sending data from the trial. One second is added, because backlog ages are rounded down.
     private static bool AwaitsResponse(HostVitals vitals, TimeSpan overtime) => vitals.Lanes.Any(lane =>
         lane is { State: LaneState.Sending or LaneState.Idle, BacklogFragments: > 0 }
         && lane.OldestAge + TimeSpan.FromSeconds(1) > overtime);
@@ -157,7 +161,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     private static IEnumerable<Fault> ListOwnFaults(ComponentState component) => component.Health.Faults.Where(fault =>
         (component.Health.State == HealthState.Unhealthy && fault.Effect == HealthEffect.Unhealthy
             && (!IsDestination(component.Name) || fault.Kind == DestinationFaults.NoWriter))
-        // An unreadable folder leaves the component healthy, because a restart would not fix it. But a rollback can.
+        // An unreadable folder counts too. It leaves the component healthy, because a restart would not fix it, but a
+        // rollback can.
         || (fault.Kind == FileFaults.FolderUnreadable && fault.Level == FaultLevel.Error));
 
     private static bool IsDestination(string name) =>

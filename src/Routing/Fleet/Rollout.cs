@@ -95,7 +95,8 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
     private FleetNode Note(CollectorRequest request, string file, DateTimeOffset now)
     {
         var node = _nodes.GetValueOrDefault(request.Id) ?? new FleetNode(request.Id) { Name = request.Id };
-        // An unknown node keeps its version, which came from another server, or from this one before it lost its state.
+        // If this server has given the node nothing yet, adopt the version that it reports. That came from another
+        // server, or from this one before it lost its state.
         var given = node.Given.Length > 0 ? node.Given : request.Hash;
         var runs = request.Hash == given && given.Length > 0
             && request.Outcome is (ConfigurationOutcome.Applied or ConfigurationOutcome.Unset);

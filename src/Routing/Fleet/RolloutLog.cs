@@ -46,7 +46,8 @@ internal sealed class RolloutLog
     /// restored from.</summary>
     public bool IsUnknown(long rollout) => rollout > GetStable(Latest).Id && !All.Exists(one => one.Id == rollout);
 
-    /// <returns>The consent of the apply that a rollback returns to; null if the rollout is no rollback.</returns>
+    /// <returns>The <c>ConsentMs</c> of the earlier rollout whose revision a rollback restores. Null if the rollout is
+    /// not a rollback.</returns>
     public long? FindRollbackConsentMs(long rollout)
     {
         var all = All;
@@ -109,7 +110,8 @@ internal sealed class RolloutLog
             : FindPrevious(GetStable(latest).Revision);
         var record = DraftApply(revision, author, 0);
         (record.State, record.IsRollback) = (RolloutState.Complete, true);
-        // Staying on the current revision does not force it on the hosts that have declined it.
+        // If the revision stays the same, keep its consent setting, so that it is not forced on hosts that have
+        // declined it.
         if (revision == record.PreviousRevision) record.ConsentMs = record.PreviousConsentMs;
         return record;
     }

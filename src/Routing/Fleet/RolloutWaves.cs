@@ -61,7 +61,8 @@ internal sealed class RolloutWaves(IReadOnlyList<RolloutHost> hosts, bool isSupe
     {
         var (passed, waiting) = (Passed.Count(), _hosts[HostPhase.Waiting]);
         var leftOut = hosts.Count(host => !host.IsOpen) - passed;
-        // Replacements double in number, or a fleet that declines a revision would do so one host at a time.
+        // Choose as many new canaries as have declined or failed so far. Otherwise a fleet that declines a revision
+        // would be tried one host at a time.
         if (NeedsCanary) return waiting.Take(Math.Max(leftOut, 1) - OnTrial.Count());
         var (settled, reach) = (passed + leftOut, 1);
         while (reach <= settled) reach *= Growth;

@@ -65,7 +65,7 @@ internal sealed class CapturingDestination(IComponentHost host) : IComponent, IL
 
     public void Dispose()
     {
-        // Nothing is held.
+        // A capturing destination holds no resources.
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -14,7 +14,7 @@ public sealed class PipelineTestReader
 {
     private const string ExampleTime = "write it as 2026-01-01T00:00:00Z";
 
-    // Tests must not depend on the day on which they run.
+    // The default time of a test's clock. It is fixed, so that tests do not depend on the day on which they run.
     private static readonly long NowDefault = new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero)
         .ToUnixTimeSeconds() * 1_000_000_000;
 

@@ -27,7 +27,7 @@ internal sealed class TestClock(long nanoseconds) : TimeProvider
 
         public void Dispose()
         {
-            // It has fired already, or never will.
+            // There is nothing to cancel, because the timer has already fired or never will.
         }
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -30,7 +30,8 @@ public sealed class ClusterDeadLetters(
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
-    // The web UI polls every few seconds, and the broker logs each request for a queue that does not exist.
+    // How often to check for a dead-letter queue from Weir 0.1. The web UI polls every few seconds, and the broker logs
+    // each request for a queue that does not exist.
     private static readonly TimeSpan FindFormerEvery = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, long> _withoutFormer = new(StringComparer.Ordinal);
@@ -235,7 +236,8 @@ public sealed class ClusterDeadLetters(
     private (int Shard, byte[] Message) MessageOf(FragmentMessage letter, bool isResent)
     {
         var fields = letter.Fields;
-        // A message that could not be read is sent unchanged: this version may be able to read it.
+        // A letter without an endpoint holds a message that could not be parsed. Resend it unchanged, because this
+        // version may be able to read it.
         if (fields.Endpoint.Length == 0) return (0, letter.Payload.ToArray());
         var again = fields with
         {

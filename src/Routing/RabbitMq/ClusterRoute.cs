@@ -6,7 +6,8 @@ using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Cluster.Sharding;
 
-/// <summary>How a node of a cluster hands over its fragments: to the queues of the destination's shards.</summary>
+/// <summary>The route by which a node hands its fragments to RabbitMQ. Each fragment goes to the queue of one of its
+/// destination's shards.</summary>
 /// <param name="Node">Id of this node.</param>
 /// <param name="Shards">Number of shards of each destination; the same on all nodes.</param>
 public sealed record ClusterRoute(IBroker Broker, ShardNames Names, string Node, int Shards) : FragmentRoute

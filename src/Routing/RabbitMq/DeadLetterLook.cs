@@ -52,7 +52,7 @@ internal sealed class DeadLetterLook(IBroker broker, IBrokerSession session, str
         }
         catch (OperationCanceledException)
         {
-            // Both copies may be in the queue now. The next read removes one of them.
+            // The letter and its copy may both be in the queue now. The next read removes the duplicate.
         }
     }
 }

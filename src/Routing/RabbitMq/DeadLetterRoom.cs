@@ -9,8 +9,8 @@ namespace Weir.Routing.RabbitMq;
 /// queue accepts no copies (<see cref="DeadLetterLook"/>), and this way the letters keep their order.</remarks>
 internal sealed class DeadLetterRoom(ShardContext context, string destination)
 {
-    // Drops half, by size, of the letters that one read sees of the largest tenant. A few reads are then enough even
-    // when letters arrive quickly.
+    // To make room, half of the largest tenant's letters are dropped, by size, among those that were just read. This
+    // frees enough space even when letters arrive quickly.
     private const int DroppedPart = 2;
 
     private readonly string _queue = context.Names.DeadLetters(destination);
@@ -32,8 +32,8 @@ internal sealed class DeadLetterRoom(ShardContext context, string destination)
                 if (FragmentMessage.TryRead(message.Body, out var read, out _)) seen.Add(new Seen(message, read));
             if (seen.Count == 0) return false;
 
-            // A queue that is electing a leader also rejects messages. But this queue could be read, so it has a
-            // leader, and another rejection means that it is full.
+            // Try again before dropping anything, because a queue also rejects messages while it elects a leader. It
+            // has just been read, so it has a leader, and another rejection means that it is full.
             var outcome = await context.Broker.PublishAsync(_queue, letter, cancel);
             if (outcome != PublishOutcome.Refused) return outcome == PublishOutcome.Confirmed;
             Drop(session, seen);
@@ -41,7 +41,7 @@ internal sealed class DeadLetterRoom(ShardContext context, string destination)
         }
         catch (BrokerSessionLostException)
         {
-            return false; // the caller logs it, and the broker connects again
+            return false; // the caller logs the failure, and the broker client reconnects
         }
         finally
         {

@@ -15,8 +15,10 @@ public sealed class GivenUpFragments(ShardNames names, int shards)
         if (!FragmentMessage.TryRead(message, out var fragment, out _)) return (queue, message);
         var (fields, isNote) = (fragment.Fields, fragment.Payload.Length == 0);
         var isParked = names.IsParked(queue);
-        if (isNote) return isParked ? null : (queue, message); // an end mark of a parked queue, or a note in the index
-        // Use the shard's queue, because the lane may no longer be parked, and then nothing reads the parked queue.
+        // a message without lines is a parked queue's end marker, which is dropped, or an index note, which goes back
+        if (isNote) return isParked ? null : (queue, message);
+        // Return a parked fragment to the shard's queue, because its lane may no longer be parked, and then nothing
+        // reads the parked queue.
         if (isParked)
         {
             var shard = ShardHash.ShardOf(fields.Node, fields.Tenant, fields.Partition, shards);

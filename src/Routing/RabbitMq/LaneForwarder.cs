@@ -30,7 +30,7 @@ internal sealed class LaneForwarder : LaneRunner
     private readonly int _shard;
     private readonly string _queue;
     private bool _isDeclared;
-    private long _handedOver; // the last fragment that the broker has
+    private long _handedOver; // the id of the last fragment that the broker has confirmed
 
     public LaneForwarder(ILaneQueue lane, ClusterRoute route, WriterContext context, Random random)
         : base("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
@@ -93,7 +93,8 @@ internal sealed class LaneForwarder : LaneRunner
         return true;
     }
 
-    /// <summary>Waits while a writer has parked too much for the tenant.</summary>
+    /// <summary>Waits while a writer asks agents to stop sending, because too much of this tenant's data is queued for
+    /// a failing endpoint.</summary>
     private async ValueTask AdmittedAsync(CancellationToken cancel)
     {
         while (_route.HeldBackBy(_lane.Key.Destination, _lane.Key.Tenant, _shard) is { Length: > 0 } endpoint)

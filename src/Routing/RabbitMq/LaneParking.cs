@@ -28,7 +28,8 @@ internal sealed class LaneParking(
     private readonly ShardLane _lane = work.Lane;
     private readonly ParkedBacklog _backlog = new(work.Lane);
     private readonly Lock _gate = new();
-    private readonly Queue<ParkedQueue> _queues = new(found); // the first one is read, the last one is filled
+    // the lane's parked queues; the first is being read, the last filled
+    private readonly Queue<ParkedQueue> _queues = new(found);
     private readonly HashSet<string> _ids = [id, .. found.Select(queue => queue.Note.Parking)];
     private readonly Holdings _holdings = new();
     private ParkedQueue? _last = found.Count > 0 ? found[^1] : null;
@@ -196,7 +197,8 @@ internal sealed class LaneParking(
         }
         finally
         {
-            // Nothing may use the messages of a session after it is closed.
+            // Stop the writer before the session closes, because its messages are invalid afterwards. If the lane is no
+            // longer parked, only detach the session.
             if (_lane.Route == LaneRoute.Direct) work.Gate.Open(null);
             else
             {
@@ -208,7 +210,8 @@ internal sealed class LaneParking(
         async Task LookAsync() => isDrained = await IsDrainedAsync(session, queue, done.Token);
     }
 
-    /// <summary>When one of the two loops ends, it ends the other.</summary>
+    /// <summary>Waits for a loop, and then cancels <paramref name="done"/> to end the loop that runs beside
+    /// it.</summary>
     private static async Task UntilAsync(Task loop, CancellationTokenSource done, CancellationToken cancel)
     {
         try
@@ -248,7 +251,8 @@ internal sealed class LaneParking(
         }
         else
         {
-            // Something may have been parked after an earlier end mark.
+            // This is an end marker. If it is the latest one, nothing was parked after it, so wait until the lane can
+            // stop parking.
             while (fragment.Fields.Sequence == Volatile.Read(ref _ends) && _lane.Route == LaneRoute.Returning
                 && !_lane.TryReturn())
                 await _lane.Progressed.WaitAsync(cancel);

@@ -61,7 +61,8 @@ internal sealed class LaneWork(
         Task run;
         lock (_starting)
         {
-            // CancelAsync leaves the scheduling context, by which a simulation orders all steps.
+            // Use Cancel, because CancelAsync leaves the synchronization context that simulation tests need to order
+            // all steps.
             if (!_isDisposed) _stop?.Cancel();
             run = _run;
         }
@@ -73,7 +74,7 @@ internal sealed class LaneWork(
     /// <summary>Runs a new writer, after any delay that the endpoint asked the previous writer for.</summary>
     private async Task RunAsync(CancellationToken cancel)
     {
-        await Task.Yield(); // the caller holds a lock
+        await Task.Yield(); // continue asynchronously, because the caller holds a lock
         if (_writer.UntilNextAttempt is var wait && wait > TimeSpan.Zero)
             await Task.Delay(wait, context.Time, cancel);
         var writer = LaneWriter.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));

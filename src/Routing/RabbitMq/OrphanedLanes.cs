@@ -90,7 +90,7 @@ internal sealed class OrphanedLanes(
         }
         catch (BrokerSessionLostException)
         {
-            return 0; // already logged; the next count tries again
+            return 0; // the lost session is already logged; the next count tries again
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class OrphanedLanes(
         }
         catch (BrokerSessionLostException)
         {
-            return (entries, false); // logged already
+            return (entries, false); // the lost session is already logged
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {

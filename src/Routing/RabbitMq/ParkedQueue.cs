@@ -19,8 +19,8 @@ internal sealed class ParkedQueue(string name, ParkingNote note)
     /// <summary>The newest note from the index. It stays unacknowledged as long as the queue exists.</summary>
     public (ParkingNote Note, BrokerMessage Message)? Held { get; set; }
 
-    /// <summary>When the held note arrived or was last published again
-    /// (<see cref="TimeProvider.GetTimestamp"/>).</summary>
+    /// <summary>When the note in <see cref="Held"/> arrived or was last published again, as a
+    /// <see cref="TimeProvider.GetTimestamp"/>.</summary>
     public long HeldSince { get; set; }
 
     /// <summary>When the queue became free (<see cref="TimeProvider.GetTimestamp"/>).</summary>

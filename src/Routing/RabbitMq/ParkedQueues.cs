@@ -20,7 +20,8 @@ internal sealed class ParkedQueues(
     ShardId shard, IBrokerSession session, ShardPublisher publisher, Action<Func<CancellationToken, Task>> track,
     ShardContext context)
 {
-    // Each owner gets a range of 2^32 note versions, which is more than it can write.
+    // The low bits of an index note's version count one owner's writes. Each new shard owner starts at the next
+    // multiple of 2^32, above all earlier versions.
     private const int VersionBits = 32;
 
     private readonly Lock _gate = new();
@@ -133,7 +134,7 @@ internal sealed class ParkedQueues(
     /// <summary>Counts the messages in the queue that have not been delivered to any consumer.</summary>
     public async ValueTask<long> CountAsync(ParkedQueue queue, CancellationToken cancel)
     {
-        await FindAsync(queue, cancel); // asking for a queue that does not exist ends the session
+        await FindAsync(queue, cancel); // declare the queue first, because counting a missing queue ends the session
         return await session.CountAsync(queue.Name, cancel);
     }
 
@@ -168,7 +169,7 @@ internal sealed class ParkedQueues(
             {
                 if (queue.Held is null || context.Time.GetElapsedTime(queue.HeldSince, now) < ShardLimits.HeldMax)
                     continue;
-                queue.HeldSince = now; // so that it is not tried again at once
+                queue.HeldSince = now; // reset the time, so that the next check does not publish the note again
                 track(cancel => WriteAsync(queue, cancel).AsTask());
             }
 

@@ -2,15 +2,15 @@ using System.Globalization;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Creates the unique ids of parkings. Each contains the time when the parking began, so that any node can
-/// tell its age.</summary>
+/// <summary>Creates an id for each period in which a lane is parked, that is, diverted to its own queue. The id
+/// contains the start time, so that any node can tell its age.</summary>
 /// <remarks>16 hexadecimal digits: 44 bits for the milliseconds since the Unix epoch, and 20 random bits. Ids of
 /// earlier versions are all random.</remarks>
 internal static class ParkingId
 {
     private const int ChanceBits = 20;
 
-    // An id that decodes to an older time is a random id from an earlier version.
+    // The oldest plausible age of an id. One that decodes to an older time is a random id from an earlier version.
     private static readonly TimeSpan AgeMax = TimeSpan.FromDays(90);
 
     public static string New(DateTimeOffset now, Random random) =>

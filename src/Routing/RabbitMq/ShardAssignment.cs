@@ -22,7 +22,7 @@ public static class ShardAssignment
         return owners;
     }
 
-    // With equal scores the first name wins, whatever the order of the list.
+    // Returns the writer with the highest score. Ties go to the first name, whatever the order of the list.
     private static string Best(IEnumerable<string> writers, string shard) => writers
         .OrderByDescending(writer => ShardHash.Score(writer, shard)).ThenBy(writer => writer, StringComparer.Ordinal)
         .First();

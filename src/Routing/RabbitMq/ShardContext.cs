@@ -13,7 +13,8 @@ internal sealed record ShardContext(
     IBroker Broker, ShardNames Names, string Node, NodeEvents Events, TimeProvider Time, Random Random)
     : WriterContext(new Supervisor("shards", "shards", Events, Time), Events, Time)
 {
-    // Letters are numbered by time, so that the oldest has the lowest number: 4096 numbers a millisecond.
+    // A dead letter's number is the time in milliseconds, shifted left by this many bits. That orders letters by age,
+    // and allows 4,096 per millisecond.
     private const int LettersInMillisecond = 12;
 
     private long _lastLetter;

@@ -9,10 +9,10 @@ namespace Weir.Routing.Cluster.Sharding;
 /// <seealso href="docs/formats/fragment.md"/>
 public static class ShardHash
 {
-    private const byte Separator = 0xff; // not part of any UTF-8 text
+    private const byte Separator = 0xff; // separates the hashed fields; UTF-8 text never has this byte
 
-    /// <summary>The streams of a node with the same tenant and partition go to one shard, so that
-    /// they keep their order.</summary>
+    /// <summary>Returns the shard for a node, tenant and partition. Their fragments always go to the same shard, which
+    /// keeps them in order.</summary>
     /// <param name="shards">At least 1.</param>
     public static int ShardOf(string node, string tenant, int partition, int shards)
     {

@@ -15,10 +15,10 @@ internal sealed class ShardLane(
     private readonly Lock _gate = new();
     private readonly ReadyEntries _ready = new();
     private readonly SortedDictionary<long, LaneEntry> _taken = [];
-    private readonly Queue<LaneEntry> _later = new(); // waits to be parked, or until the lane is direct again
+    private readonly Queue<LaneEntry> _later = new(); // entries that wait until they are parked, or parking ends
     private readonly Signal _more = new();
     private readonly Signal _moreLater = new();
-    private readonly HashSet<LaneEntry> _finishing = []; // their dead letters are being stored
+    private readonly HashSet<LaneEntry> _finishing = []; // entries whose dead letters are being stored
     private long _progressAt = time.GetTimestamp();
     private long _parkedUnread;
     private long _parkedBytes;
@@ -158,7 +158,7 @@ internal sealed class ShardLane(
 
     public void Release()
     {
-        // The owner notices that nothing is finished, and parks the lane.
+        // Nothing to do: the shard's owner notices the lack of progress, and parks the lane.
     }
 
     public (long Fragments, long Bytes, TimeSpan OldestAge) Backlog()
@@ -169,7 +169,7 @@ internal sealed class ShardLane(
             long? since = null;
             foreach (var entry in _taken.Values.Concat(_ready).Concat(_later))
             {
-                if (entry.HasCopy) continue; // the parked queue counts it
+                if (entry.HasCopy) continue; // the parked queue has a copy, which is already counted
                 fragments++;
                 bytes += entry.Message.Body.Length;
                 since = Math.Min(since ?? long.MaxValue, entry.Message.Since);
@@ -340,7 +340,7 @@ internal sealed class ShardLane(
         handled.Add(entries);
         lock (_gate)
         {
-            foreach (var entry in entries) entry.IsDone = true; // its memory can be used again from now on
+            foreach (var entry in entries) entry.IsDone = true; // the entry's memory may be reused from now on
             Debug.Assert(_finishing.IsSupersetOf(entries), "a fragment was finished twice");
             _finishing.ExceptWith(entries);
             _progressAt = time.GetTimestamp();

@@ -35,7 +35,8 @@ public static class ShardLimits
     /// <summary>Longest tenant name, in bytes, so that the header has room for other names. Loki allows 150.</summary>
     public const int TenantBytesMax = 1024;
 
-    /// <summary>How long a fragment that does not fill half a push waits for those of other hosts.</summary>
+    /// <summary>How long a lane waits for more fragments, for example from other hosts, while its fragments fill less
+    /// than half a push.</summary>
     public static readonly TimeSpan FillDelayMax = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long running pushes may take when a shard is handed over.</summary>

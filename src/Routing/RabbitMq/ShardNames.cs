@@ -16,7 +16,7 @@ public sealed class ShardNames(string cluster)
     /// gets a hash to keep it unique.</summary>
     private const int TextBytesMax = 60;
 
-    private const char TenantSign = '#'; // removed from every text
+    private const char TenantSign = '#'; // marks a parked queue; removed from the names that are inserted
 
     /// <summary>The queue for the fragments of a destination (the id of its <c>loki.write</c>) in one shard.</summary>
     public string Shard(string destination, int shard) => $"{Prefix}.{Text(destination)}.{shard}";
@@ -48,7 +48,8 @@ public sealed class ShardNames(string cluster)
     /// <summary>Returns the name that a queue had in Weir 0.1.</summary>
     public string FormerOf(string queue) => cluster + queue[Prefix.Length..];
 
-    /// <summary>Keeps the readable characters. When others were removed, a hash of the whole text follows.</summary>
+    /// <summary>Converts a name to a safe part of a queue name. If characters are removed or the name is truncated, a
+    /// hash of the whole name is appended.</summary>
     private static string Text(string text)
     {
         var kept = new StringBuilder(text.Length);

@@ -42,7 +42,7 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
         }
         catch (BrokerSessionLostException)
         {
-            return false; // logged elsewhere; the broker connects again
+            return false; // the lost session is logged elsewhere, and the client reconnects
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
             }
             catch (BrokerSessionLostException)
             {
-                // logged already; the broker connects again
+                // The lost session is already logged, and the client reconnects.
                 await Task.Delay(ShardLimits.LookEvery, context.Time, cancel);
             }
             finally

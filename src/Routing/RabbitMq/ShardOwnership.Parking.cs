@@ -10,7 +10,7 @@ internal sealed partial class ShardOwnership
     /// fragments wait until it is, or until an operator discards them.</summary>
     private void ResumeParked()
     {
-        // Fragments under an earlier name of the endpoint go with the rest, in order.
+        // Group by the endpoint's current name, so that queues under an earlier name are read with the rest, in order.
         foreach (var found in _parked.Found().GroupBy(queue =>
             (_settings.EndpointOf(queue.Note.Lane.Endpoint)?.Name, queue.Note.Lane.Tenant)))
         {

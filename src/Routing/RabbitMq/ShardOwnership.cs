@@ -224,8 +224,8 @@ internal sealed partial class ShardOwnership : IDisposable
     }
 
     /// <summary>Waits until the next check of the shard.</summary>
-    /// <param name="fragment">Set when a message arrives.</param>
-    /// <param name="atRest">The wait while at rest, aligned so that all shards of a node wake together.</param>
+    /// <param name="fragment">A signal that is set when a message arrives, which ends an idle wait.</param>
+    /// <param name="atRest">The wait while the shard is idle, aligned so that all shards wake together.</param>
     private async ValueTask PauseAsync(Signal fragment, TimeSpan atRest, CancellationToken cancel)
     {
         if (IsAtRest) await fragment.WaitAsync(CommonPeriod.Rest(atRest, _context.Time), _context.Time, cancel);
@@ -262,7 +262,7 @@ internal sealed partial class ShardOwnership : IDisposable
         Volatile.Write(ref _ownedSinceTicks, _context.Time.GetUtcNow().UtcTicks);
         _context.ShardEvents.ShardTaken(_shard);
         _parked.Own();
-        ResumeParked(); // before the first message of the shard's queue
+        ResumeParked(); // must precede the first message from the shard's queue
     }
 
     private async Task EndAsync()

@@ -60,8 +60,9 @@ internal struct TraceGrammar
     /// <summary>The last line belongs to a stack trace.</summary>
     public readonly bool IsInTrace => _state > State.Plain;
 
-    /// <summary>Whether the entry's first line is a warning, an error or a mention of a failure, so that a trace may
-    /// follow, and no trace has begun yet.</summary>
+    /// <summary>Whether a following stack trace may join the entry. Set if the first line is a plain log message that
+    /// is a warning, an error or mentions a failure. Cleared when a trace begins, or by
+    /// <see cref="EndAnnouncement"/>.</summary>
     public bool IsAnnounced { readonly get; private set; }
 
     /// <summary>Whether the current exception's message may continue on the next line.</summary>

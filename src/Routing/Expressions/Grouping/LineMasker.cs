@@ -86,8 +86,7 @@ internal sealed class LineMasker
             if (isKey) AddKeyValue(kind, value);
             else _text.AddValue(value);
             (done, isSkipping) = (fields.End, false);
-            // Mark the end of a URL path at the end of the line with an empty keyword, so that it does not share a
-            // pattern with longer paths.
+            // A URL path at the end of the line has no delimiter after it, so add an empty keyword to mark its end.
             if (isKey && kind == WordKind.PathField && done == line.Length) _template.AddKeyword([]);
         }
 

@@ -40,7 +40,8 @@ internal sealed record SemanticVersion(
     public static SemanticVersion Parse(TemplateCall call, string text) => TryParse(text, out var version) ? version!
         : throw new TemplateException($"error calling {call.Name}: \"{text}\" is not a semantic version");
 
-    /// <summary>By the rules of SemVer: a pre-release comes before its release.</summary>
+    /// <summary>Compares two versions by the rules of SemVer, in which a pre-release comes before its
+    /// release.</summary>
     public int CompareTo(SemanticVersion other)
     {
         var order = (Major, Minor, Patch).CompareTo((other.Major, other.Minor, other.Patch));
@@ -89,12 +90,12 @@ internal sealed record SemanticVersion(
     private static bool TryRead(string text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
-    // In a pre-release, whose identifiers are ordered, a number must not have leading zeros.
+    // Validates dot-separated SemVer identifiers. In a pre-release (isOrdered), a number must not have leading zeros.
     private static bool AreIdentifiers(string text, bool isOrdered) => text.Split('.').All(part => part.Length > 0
         && part.All(unit => char.IsAsciiLetterOrDigit(unit) || unit == '-')
         && !(isOrdered && part.Length > 1 && part[0] == '0' && part.All(char.IsAsciiDigit)));
 
-    // Numbers compare numerically and sort before words. Words compare by their characters.
+    // Compares two pre-release identifiers. Numbers compare numerically, and sort before words.
     private static int Order(string one, string other) => (TryRead(one, out var left), TryRead(other, out var right))
         switch
         {

@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>SHA3-256 (FIPS 202): the runtime has it only where the machine's OpenSSL does.</summary>
+/// <summary>Implements SHA3-256 (FIPS 202), because .NET offers it only if the machine's OpenSSL does.</summary>
 internal static class Sha3
 {
     private const int Rounds = 24;

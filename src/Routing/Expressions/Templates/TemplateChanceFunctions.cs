@@ -66,7 +66,7 @@ internal static class TemplateChanceFunctions
         return string.Concat(runes.Select(rune => rune.ToString()));
     }
 
-    // RFC 9562: the version in the upper half of byte 6, the variant in the upper bits of byte 8.
+    // Creates a random UUID. RFC 9562 puts the version into byte 6, and the variant into byte 8.
     private static string Uuid(TemplateCall call)
     {
         Span<byte> bytes = stackalloc byte[16];

@@ -9,7 +9,8 @@ namespace Weir.Routing.Expressions.Templates;
 /// <param name="Body">The implementation. The number of arguments has been checked, but their types have not.</param>
 internal sealed record TemplateFunction(string Name, int Least, int Most, Func<TemplateCall, object?> Body)
 {
-    // Placeholder surroundings for trying a call with constant arguments at compile time. Only type errors count.
+    // A placeholder time, zone and environment for test-running a call with constant arguments while the template is
+    // compiled, which finds type errors early.
     private static readonly TemplateSurroundings Trial =
         new(0, TimeZoneInfo.Utc, _ => null, new TemplateChance(new Random(0)));
 

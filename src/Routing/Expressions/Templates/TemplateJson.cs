@@ -24,7 +24,8 @@ internal static class TemplateJson
         new("mustToPrettyJson", 1, 1, call => Write(call, "  ", escapes: true)),
     ];
 
-    /// <summary>A copy that shares nothing with the value; it costs a step for each element.</summary>
+    /// <summary>Returns a deep copy of a value. Each element counts as one step towards the execution's
+    /// limit.</summary>
     public static object? Copy(object? value, TemplateRun run, int depth = 0)
     {
         if (depth > DepthMax) throw TooDeep();

@@ -15,7 +15,7 @@ internal static class TemplateLayoutFunctions
         new("seq", 0, TemplateFunctions.Any, Sequence),
     ];
 
-    // The width is counted in bytes, as in Go.
+    // Wraps text into lines. The width is counted in bytes, as in Go.
     private static string Wrap(TemplateCall call, string text, string newLine, bool breaksWords)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
@@ -58,7 +58,7 @@ internal static class TemplateLayoutFunctions
         const string Dots = "...";
         var from = (int)Math.Min(Math.Min(Math.Max(left, 0), text.Length), text.Length - (width - 3));
         if (from <= 4) return text[..((int)width - 3)] + Dots;
-        // A part that does not start at the left edge needs room for a second ellipsis.
+        // Text that is cut on both sides needs at least 7 characters: two ellipses and one character between them.
         if (width < 7) return "";
         return from + width - 3 < text.Length ? Dots + text.AsSpan(from, (int)width - 6).ToString() + Dots
             : Dots + text[(text.Length - ((int)width - 3))..];

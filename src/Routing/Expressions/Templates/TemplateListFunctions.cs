@@ -70,7 +70,7 @@ internal static class TemplateListFunctions
         _ => TemplateValues.KindOf(value),
     };
 
-    // Charges one step for each element of a new list.
+    // Returns the new list, after counting one step for each element towards the execution's limit.
     private static List<object?> Made(TemplateCall call, List<object?> list)
     {
         call.Run.Spend(list.Count);
@@ -118,7 +118,7 @@ internal static class TemplateListFunctions
         return merged;
     }
 
-    // dig "a" "b" DEFAULT map
+    // Looks up nested keys, with a default if one is missing: dig "a" "b" DEFAULT map
     private static object? Dig(TemplateCall call)
     {
         object? value = call.Map(call.Count - 1);

@@ -251,7 +251,8 @@ internal sealed class TemplateParser
             var function = _find(_tokens[_at++].Text);
             var readsAll = _readsAll;
             var arguments = Arguments();
-            // These functions read only one name from the data, so the data need not be converted into a map.
+            // index, get and hasKey with a constant key read only that field, so do not mark the template as using all
+            // fields.
             if (function.Name is "index" or "get" or "hasKey"
                 && arguments is [var data, TemplateExpression.Constant(var key)] && IsData(data))
             {

@@ -65,7 +65,8 @@ internal static class TemplateTextFunctions
         new("md5sum", 1, 1, call => Convert.ToHexStringLower(MD5.HashData(Utf8(call.Text(0))))),
     ];
 
-    // As in Go: an ASCII character other than a letter, digit or underscore, or non-ASCII white space.
+    // Whether the character separates words, as in Go: non-ASCII white space, or ASCII other than a letter, digit or
+    // underscore.
     private static bool IsSeparator(char unit) =>
         char.IsAscii(unit) ? !char.IsAsciiLetterOrDigit(unit) && unit != '_' : char.IsWhiteSpace(unit);
 
@@ -100,7 +101,7 @@ internal static class TemplateTextFunctions
         var kept = 0;
         for (var at = 0; countMax != 0; countMax--)
         {
-            // An empty text is found before each character and at the end.
+            // As in Go, an empty search string matches before each character and at the end.
             at = old.Length > 0 ? text.IndexOf(old, at, StringComparison.Ordinal) : at;
             if (at < 0 || at > text.Length) break;
             call.Run.SpendCharacters(replacement.Length);

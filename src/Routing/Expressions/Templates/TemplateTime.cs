@@ -130,7 +130,7 @@ internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : 
             ? new TemplateTime(seconds, nanosecond, offset)
             : throw new TemplateException("a time is outside the years 0 to 9999");
 
-    // As Go normalizes: the 31st of a month with 30 days is the first of the next.
+    // Adds years, months and days. As in Go, an overflow carries over: April 31 becomes May 1.
     private TemplateTime AddDate(long years, long months, long days)
     {
         var fields = GoTimeFields.Of(Seconds, Nanosecond, Offset);
@@ -174,7 +174,7 @@ internal sealed class TemplateZones
         return zone;
     }
 
-    // The name becomes a path below the time zone database.
+    // Whether the text is safe as a zone name, which becomes a file path inside the time zone database.
     private static bool IsName(string name) => name[0] != '/' && name.Length <= 64
         && name.All(unit => char.IsAsciiLetterOrDigit(unit) || unit is '/' or '_' or '-' or '+');
 }

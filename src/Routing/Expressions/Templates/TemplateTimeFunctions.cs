@@ -62,7 +62,7 @@ internal static class TemplateTimeFunctions
             : throw new TemplateException($"error calling {call.Name}: parsing time \"{call.Text(1)}\" as "
                 + $"\"{call.Text(0)}\"");
 
-    // A text that is not a number counts as 0, as in Sprig.
+    // Reads the first argument as seconds. As in Sprig, a text that is not a number counts as 0.
     private static long Seconds(TemplateCall call)
     {
         var seconds = call[0] switch

@@ -58,7 +58,8 @@ internal static class TemplateValues
 
     public static object? Field(object? value, IReadOnlyList<string> fields)
     {
-        // In Go, a field of a missing value is missing too. Only a null inside a map has no fields.
+        // As in Go, reading a field of a missing value gives a missing value. Only a field of an explicit null is an
+        // error.
         value ??= fields.Count > 0 ? Nothing : null;
         foreach (var name in fields)
         {

@@ -128,7 +128,8 @@ internal static class TemplateWordFunctions
         return found;
     }
 
-    // As in Go, the count limits the parts, and the last part holds the unsplit rest. A count of 0 gives no parts.
+    // Implements regexSplit. As in Go, the count limits the parts, the last part holds the unsplit rest, and 0 gives no
+    // parts.
     private static List<object?> Split(TemplateCall call)
     {
         var partsMax = call.Whole(2);

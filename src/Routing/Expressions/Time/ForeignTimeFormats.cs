@@ -42,7 +42,8 @@ internal static class ForeignTimeFormats
                 if (letter == 'S') layout.Append('0', field.Length);
                 else if (Java.TryGetValue(field, out var element)) layout.Append(element);
                 else return null;
-                hasField |= field.Length > 1; // Go layouts have single letters too, such as T and Z
+                // only repeated letters prove a Java format, because Go layouts also have T and Z
+                hasField |= field.Length > 1;
                 at += field.Length - 1;
             }
         }

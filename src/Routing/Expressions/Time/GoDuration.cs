@@ -7,8 +7,8 @@ namespace Weir.Routing.Expressions.Time;
 /// <summary>Durations as Go writes them: <c>1h30m</c>, <c>250ms</c>, <c>1.5s</c>. Resolution is 100 ns.</summary>
 public static class GoDuration
 {
-    /// <summary>The limit for one term. It is more than a <see cref="TimeSpan"/> can hold, and far less than would
-    /// overflow a decimal.</summary>
+    /// <summary>The most nanoseconds in one term of a duration, such as "30m". It is more than a <see cref="TimeSpan"/>
+    /// can hold, and far less than would overflow a decimal.</summary>
     private const double TermNanosecondsMax = 1e22;
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");

@@ -15,7 +15,8 @@ internal enum GoTimeElement : byte
 /// <param name="Text">The part's text in the layout.</param>
 internal readonly record struct GoTimePart(GoTimeElement Element, string Text)
 {
-    // In the order in which they must be tried: each element comes before any element that is a prefix of it.
+    // The elements of a Go time layout. They are tried in order, so each comes before any element that is a prefix of
+    // it.
     private static readonly (string Text, GoTimeElement Element)[] Words =
     [
         ("January", GoTimeElement.MonthLong), ("Jan", GoTimeElement.MonthShort),
@@ -59,7 +60,8 @@ internal readonly record struct GoTimePart(GoTimeElement Element, string Text)
         part = default;
         var rest = layout.AsSpan(at);
         if (rest[0] is '.' or ',') return TryReadFraction(layout, at, out part);
-        if (rest.StartsWith("_2006")) return false; // an underscore, then the year
+        // a literal underscore before the year 2006, and not the padded day _2
+        if (rest.StartsWith("_2006")) return false;
         foreach (var (text, element) in Words)
         {
             if (!rest.StartsWith(text)) continue;

@@ -61,7 +61,7 @@ internal struct GoTimeFields
     /// <param name="offset">Seconds east of UTC, as <see cref="GoTimeReader"/> reads them.</param>
     public static GoTimeFields Of(long seconds, int nanosecond, int offset)
     {
-        // The runtime's calendar begins with year 1; years repeat after 400.
+        // DateTimeOffset cannot represent year 0, so shift such a date by 400 years, after which the calendar repeats.
         var shift = seconds < RuntimeSecondsMin + OffsetsSeconds ? SecondsPerEra : 0;
         var date = DateTimeOffset.FromUnixTimeSeconds(seconds + shift + offset);
         return new GoTimeFields

@@ -12,7 +12,7 @@ internal sealed class ZoneAbbreviations
     /// <summary>An instance that knows no abbreviation.</summary>
     public static readonly ZoneAbbreviations None = new(TimeZoneInfo.Utc, []);
 
-    // A file of one location is a few kilobytes long.
+    // The largest time zone file that is read. A normal one has a few kilobytes.
     private const int FileBytesMax = 1 << 20;
     private const int HeaderBytes = 44;
     private const int ZoneBytes = 6;
@@ -69,7 +69,8 @@ internal sealed class ZoneAbbreviations
         var folder = Environment.GetEnvironmentVariable("TZDIR") ?? "/usr/share/zoneinfo";
         try
         {
-            // The runtime knows no name for a zone that was copied there, as into a container.
+            // Read /etc/localtime if .NET calls the zone just "Local", as it does when that file is a copy, for example
+            // in a container.
             var file = new FileInfo(id == GoTimeLayout.Local ? "/etc/localtime" : Path.Combine(folder, id));
             return file.Exists && file.Length <= FileBytesMax ? Parse(File.ReadAllBytes(file.FullName)) : [];
         }

@@ -47,7 +47,8 @@ public sealed class Actor<T>(
     private async Task RunOnceAsync(CancellationToken cancel)
     {
         await using var behavior = create();
-        // Not ReadAllAsync: that leaves the caller's scheduling context, by which a simulation orders all steps.
+        // Avoid ReadAllAsync, which resumes outside the caller's synchronization context. Simulation tests need that
+        // context to order all steps.
         while (await _mailbox.Reader.WaitToReadAsync(cancel))
         {
             while (_mailbox.Reader.TryRead(out var message)) await behavior.HandleAsync(message, cancel);

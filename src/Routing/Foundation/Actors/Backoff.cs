@@ -18,6 +18,6 @@ public readonly record struct Backoff(TimeSpan Min, TimeSpan Max)
     /// <param name="failures">The number of consecutive failures, starting at 1.</param>
     /// <returns>Between a tenth of the delay and all of it.</returns>
     public TimeSpan Delay(int failures, Random random) =>
-        // Without the tenth, a jitter near zero would be a busy loop against an endpoint that is down.
+        // Wait at least a tenth of the delay, so that a random factor near zero causes no busy loop.
         Delay(failures) * Math.Max(random.NextDouble(), 0.1);
 }

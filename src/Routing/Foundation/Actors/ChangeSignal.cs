@@ -33,7 +33,8 @@ public sealed class ChangeSignal
     /// <summary>Returns when there was a change after <paramref name="seen"/>.</summary>
     public async ValueTask WaitAsync(long seen, CancellationToken cancel)
     {
-        // Cancellation completes the awaited task itself, so that the caller never leaves its scheduling context.
+        // Cancel through the awaited task itself, so that the caller resumes in its own synchronization context, which
+        // simulation tests need.
         var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {

@@ -4,7 +4,8 @@ namespace Weir.Routing.Foundation.Actors;
 /// the work that is done in them.</summary>
 public static class CommonPeriod
 {
-    // A timer that fired a little early must not be followed by a short wait.
+    // The shortest wait is the period divided by this, so that a timer that fired a little early does not fire again at
+    // once.
     private const int LeastPart = 4;
 
     /// <returns>The time until the next multiple of the period on the monotonic clock. If that is less than a quarter

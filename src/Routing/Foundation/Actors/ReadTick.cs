@@ -13,8 +13,8 @@ internal sealed class ReadTick
     /// <summary>The shortest pause: two steps of the kernel's coarse clock, which timers use.</summary>
     public static readonly TimeSpan IntervalMin = Interval / 32;
 
-    /// <summary>How long after a read the node counts as quiet. It is longer than the time between the reads of two
-    /// ticks.</summary>
+    /// <summary>The node counts as quiet once this time has passed without a read. It exceeds one interval, so reading
+    /// at every tick never counts as quiet.</summary>
     private static readonly TimeSpan QuietTime = Interval * 1.5;
 
     private static readonly ConditionalWeakTable<TimeProvider, ReadTick> Ticks = [];
@@ -40,7 +40,8 @@ internal sealed class ReadTick
 
     public void NoteRead(TimeSpan now) => Volatile.Write(ref _quietAt, (now + QuietTime).Ticks);
 
-    /// <summary>Sets a signal once, at the next multiple of a pause.</summary>
+    /// <summary>Wakes a reader once, when the monotonic clock reaches the next multiple of
+    /// <paramref name="pause"/>.</summary>
     /// <param name="pause"><see cref="Interval"/> divided by a power of two.</param>
     public void Schedule(Signal reader, TimeSpan pause)
     {

@@ -24,8 +24,8 @@ public sealed class Signal
     /// <returns>False if the timeout expired.</returns>
     public async ValueTask<bool> WaitAsync(TimeSpan longest, TimeProvider time, CancellationToken cancel)
     {
-        // Timer and cancellation complete the very task that is awaited, so that the caller's scheduling context, by
-        // which a simulation orders all steps, is never left.
+        // Let the timeout and the cancellation complete the awaited task itself, so that the caller resumes in its own
+        // synchronization context. Simulation tests need that to order all steps.
         TaskCompletionSource<bool> waiter;
         lock (_gate)
         {

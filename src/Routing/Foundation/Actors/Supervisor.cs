@@ -32,7 +32,7 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
         {
             Supervisor[] children;
             lock (_gate) children = [.. _children];
-            // Not under the lock: a child that ends takes its parent's lock.
+            // Read the children's states outside this lock, because a child that ends takes its parent's lock.
             ActorStatus[] below = [.. children.Select(child => child.Status)
                 .OrderBy(child => child.Kind, StringComparer.Ordinal)
                 .ThenBy(child => child.Name, StringComparer.Ordinal)];
@@ -105,7 +105,8 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
         return false;
     }
 
-    /// <returns>The names from below the host down to this actor.</returns>
+    /// <returns>The names of the actor's ancestors and of the actor itself, from the top, without the root of kind
+    /// "host".</returns>
     private string[] GetPath() => kind == HostKind ? [] : [.. (_parent ?? _adopter)?.GetPath() ?? [], name];
 
     private void Remove(Supervisor child)

@@ -42,7 +42,8 @@ internal static class CommandCatalogue
         foreach (var command in All)
         {
             var name = command.Line.Split(' ');
-            // With an argument, as in `weir doctor PATH`, a command for one node works on files instead.
+            // Compare the whole line for a single-node command. With an argument, as in `weir doctor PATH`, it works on
+            // files and queries no node.
             var compared = command.Scope == CommandScope.Node ? words : words.Take(name.Length);
             if (compared.SequenceEqual(name)) return command.Scope;
         }

@@ -8,8 +8,8 @@ internal static class EndpointFaults
     private const string RefusesNode = "WeirEndpointRefusesNode";
     private const string Returns = "the endpoint returns {answer}";
 
-    /// <summary>Names the writer, because in a fleet the lane belongs to a host, but the failing connection is its
-    /// writer's.</summary>
+    /// <summary>The cause template for network errors. It names the writer, because in a fleet the lane belongs to a
+    /// host, but the writer makes the connection.</summary>
     private const string OnPath = "{answer}[[ (on the writer {writer})]]";
 
     public static readonly FaultKind Unresolved = new("endpoint.unresolved", FaultLevel.Error)

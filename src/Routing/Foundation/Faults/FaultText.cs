@@ -4,19 +4,19 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Fills in the templates of the catalogue. Facts are inserted as text, and never expanded again.</summary>
-/// <remarks>
-/// <c>{subject}</c> and <c>{name}</c> insert the subject and a fact. Numbers take a format: <c>{name:bytes}</c>,
-/// <c>{name:time}</c>, or a noun as in <c>{name:file}</c> and <c>{name:entry|entries}</c>. A part in <c>[[ ]]</c> is
-/// left out if one of its facts is missing. <c>{name:if}</c> prints nothing, and only selects such a part.
-/// <c>{name:unless}</c> selects it if the fact is missing. Backticks enclose a command, in which each fact is quoted as
-/// one word for a shell, except for <c>{name:words}</c>. An <c>@</c> before a command keeps the reader's address out of
-/// it, because the sentence names another node to run it on.
-/// </remarks>
+/// <summary>Fills in the message templates of a <see cref="FaultKind"/>. Facts are inserted as text, and never expanded
+/// again.</summary>
+/// <remarks><c>{subject}</c> and <c>{name}</c> insert the fault's subject and one of its facts. Numbers take a format:
+/// <c>{name:bytes}</c>, <c>{name:time}</c>, or a noun as in <c>{name:file}</c> and <c>{name:entry|entries}</c>.
+/// A part in <c>[[ ]]</c> is left out if one of its facts is missing. <c>{name:if}</c> prints nothing, and only selects
+/// such a part. <c>{name:unless}</c> selects it if the fact is missing.
+/// Backticks enclose a command, in which each fact is quoted as one word for a shell, except for <c>{name:words}</c>.
+/// An <c>@</c> before a command marks it as one to run on another node, so the user's own options, such as
+/// <c>--addr</c>, are not added to it.</remarks>
 internal static partial class FaultText
 {
-    /// <summary>A remedy step that follows one that grants access, because a process gets its groups only when it
-    /// starts.</summary>
+    /// <summary>Remedy text to append after a step that grants access. A restart is needed because a process gets its
+    /// groups only when it starts.</summary>
     public const string RestartForGroup = "if you add the user to a group, {step_restart}";
 
     /// <summary>The end of a remedy that adds a group to a Kubernetes pod.</summary>

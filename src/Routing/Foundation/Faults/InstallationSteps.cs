@@ -51,7 +51,8 @@ internal static class InstallationSteps
     /// <summary>Returns the remedy step that applies a changed environment variable.</summary>
     private static string ApplyVariables(Installation node)
     {
-        // Even after a takeover, starting weir.service is what passes this file to the unit.
+        // Restart weir.service even if Weir runs in Promtail's or Alloy's unit, because starting it passes the
+        // environment file to that unit.
         if (node.EnvironmentFile.Length > 0)
             return $"run `{Installation.Package.RestartCommand}` to apply {node.EnvironmentFile}";
         return Redefine(node);

@@ -14,8 +14,8 @@ internal static class LaneFaults
         + "[[{can_discard:if}; to discard the backlog instead: `weir lanes discard {subject} --force`]]"
         + "[[{withheld:if}; the endpoint is configured on the writers: @" + AskAWriter + "]]";
 
-    /// <summary>These words are part of the protocol: they mark the last error of a host's lane as withheld.
-    /// </summary>
+    /// <summary>Replaces the last error of a host's lane when the details are withheld from the host. The text is part
+    /// of the protocol between nodes, so it must not change.</summary>
     public const string AskAWriter = "`weir status` on a writer says more";
 
     /// <summary>The name of a fact of <see cref="TenantHeld"/> that is set when the endpoint has <c>other_tenants =

@@ -3,7 +3,8 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of a node's process, storage and clock.</summary>
 internal static class NodeFaults
 {
-    /// <summary>The cause for a silent node. Only a writer of a fleet has the fact <c>address</c>.</summary>
+    /// <summary>The cause template for a node that has stopped reporting. The fact <c>address</c> is set only if that
+    /// node is a writer of a fleet.</summary>
     internal const string Unheard = "[[{address:unless}nothing is heard from the node: it crashed, or its host or "
         + "network is down]][[this writer cannot reach the writer at {address}: it is down, or the path between them "
         + "is broken]][[; its last reported backlog was {backlog:bytes}]]";

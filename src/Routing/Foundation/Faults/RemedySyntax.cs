@@ -13,7 +13,8 @@ internal static partial class RemedySyntax
     public static IReadOnlyList<string> ListSteps(string? remedy) =>
         [.. Split(remedy ?? "").Where(step => step.Length > 0)];
 
-    /// <summary>Keeps empty steps, so that joining the result gives the same text.</summary>
+    /// <summary>Splits a remedy into its steps. Empty steps are kept, so that joining the result gives the same
+    /// text.</summary>
     public static IEnumerable<string> Split(string text)
     {
         var start = 0;

@@ -4,8 +4,8 @@ namespace Weir.Routing.Foundation.Faults;
 
 /// <summary>A remedy as a sequence of texts and commands. How a command is printed depends on the affected node and on
 /// the node that answers, which are known only when a problem is presented. Immutable.</summary>
-/// <remarks>Commands come from the catalogue's template. A fact is never read as one, except for <c>{remedy}</c>, which
-/// is the remedy of another fault or of a node of another release.</remarks>
+/// <remarks>Commands are recognized only in the template, not in inserted facts. The exception is <c>{remedy}</c>,
+/// which holds the remedy of another fault or of a node of another release.</remarks>
 internal sealed partial record RemedyText
 {
     private const string QuotedRemedy = "{remedy}";
@@ -70,7 +70,7 @@ internal sealed partial record RemedyText
     private static IEnumerable<Part> Fill(string piece, Fault fault) => piece switch
     {
         QuotedRemedy => Parse(fault["remedy"], quoted => [CreatePart(quoted, quoted)]),
-        // These facts are whole remedies too, so they have steps.
+        // These two facts contain whole remedies, so split them into steps too.
         "{hint}" or "{promtail_remedy}" => Parse(FaultText.Render(piece, fault), quoted => [new Part(quoted, null)]),
         _ => [CreatePart(piece, FaultText.Render(piece, fault))],
     };

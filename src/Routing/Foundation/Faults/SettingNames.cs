@@ -11,8 +11,8 @@ internal static class SettingNames
     private const string OtlpHttp = "otelcol.exporter.otlphttp", Balancer = "otelcol.exporter.loadbalancing";
     private const string Scrape = "prometheus.scrape", Operator = "prometheus.operator.";
 
-    // The first row with a prefix of the component's id applies. Without a component, the first row with that name
-    // does.
+    // The setting names for each placeholder and component type. The first row whose prefix matches the component's id
+    // applies. If the component is unknown, the placeholder's first row does.
     private static readonly Row[] Rows =
     [
         new("own_url", [Loki, RemoteWrite], "the endpoint's url", Promtail: "the client's url"),

@@ -18,12 +18,12 @@ internal enum CommandScope : byte
     Tenant,
 }
 
-/// <summary>A <c>weir</c> command in a remedy or a hint. <see cref="CallerOptions"/> renders it for its reader.
-/// </summary>
+/// <summary>A <c>weir</c> command in a remedy or a hint. <see cref="CallerOptions"/> adds the user's own options to it,
+/// such as <c>--addr</c>.</summary>
 /// <param name="Line">Such as <c>weir lanes resume</c>. Add values with <see cref="With"/>, which quotes them.</param>
 internal sealed record SuggestedCommand(string Line, CommandScope Scope)
 {
-    /// <summary>Takes the scope from the <see cref="CommandCatalogue"/>.</summary>
+    /// <summary>Creates a command, and looks up its scope in the <see cref="CommandCatalogue"/>.</summary>
     public SuggestedCommand(string line)
         : this(line, CommandCatalogue.FindScope(line))
     {

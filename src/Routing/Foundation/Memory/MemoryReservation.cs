@@ -4,8 +4,8 @@ namespace Weir.Routing.Foundation.Memory;
 /// and can be used again after <see cref="Release"/>.</summary>
 internal sealed class MemoryReservation(MemoryAccount account)
 {
-    // Optional reservations may use only 1/8 of the free memory, which leaves most of it to reads that cannot be
-    // smaller.
+    // Optional reservations, which only make reading faster, may use 1/8 of the free memory. The rest is left for
+    // required reads.
     private const int FreePerOptional = 8;
 
     // Each component is guaranteed 1/16 of the budget, whatever the other components hold.

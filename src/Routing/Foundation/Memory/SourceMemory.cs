@@ -55,7 +55,8 @@ internal sealed class MemoryAccount(SourceMemory budget)
     /// <summary>How many optional reservations were made.</summary>
     public long OptionalCount { get; set; }
 
-    /// <summary>No optional reservation has succeeded for a while: the memory is held by blocked readers.</summary>
+    /// <summary>Whether no optional reservation has succeeded for a while, which means that blocked readers hold the
+    /// memory.</summary>
     public bool IsStalled { get; set; }
 
     /// <summary>Reservations that wait for memory, oldest first. At most one per reader.</summary>

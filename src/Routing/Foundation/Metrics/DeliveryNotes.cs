@@ -34,8 +34,8 @@ internal sealed class DeliveryNotes
         }
     }
 
-    /// <summary>Adds streams and times to a fault about unverified lines, and the pace to one about traces.
-    /// </summary>
+    /// <summary>Adds details to a fault about lines or traces whose delivery could not be verified: the streams and
+    /// times of the lines, or the rate of traces per second.</summary>
     public Fault Describe(Fault fault)
     {
         lock (_gate)

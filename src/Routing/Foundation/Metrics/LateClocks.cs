@@ -34,7 +34,8 @@ internal sealed class LateClocks
                 _clocks[(source, stream)] = clock = new Clock();
             }
 
-            // Once the lag is known, a line that is read some seconds late does not disprove it.
+            // Restart the measurement if the lag has changed. Once the lag is steady, allow a minute, because a line
+            // may be read a few seconds late.
             if (Math.Abs(lag - clock.Lag) > (clock.IsSteady ? Minute : Tolerance))
             {
                 clock.Lag = lag;

@@ -84,8 +84,8 @@ public sealed class LedgerNotes
         }
     }
 
-    /// <summary>The ledger tells signals apart by this id. An OpenTelemetry processor handles all of them, so it gets
-    /// the suffix that an exporter has.</summary>
+    /// <summary>Returns the component id for the ledger, which derives the signal from the id. An OpenTelemetry
+    /// processor handles all signals, so its id gets a suffix for the batch's signal.</summary>
     private static string AddSignal(string id, IBatch batch)
     {
         var (signal, suffix) = batch switch

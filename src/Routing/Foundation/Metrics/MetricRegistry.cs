@@ -102,7 +102,7 @@ public sealed class MetricRegistry
     private List<T> RenderParts<T>(Func<string, T> encode)
     {
         var (text, parts) = (new StringBuilder(PartCharacters), new List<T>());
-        // Only one rendering runs at a time, because collectors remember what they have already reported.
+        // Only one rendering runs at a time, because the OnCollect callbacks keep state between calls.
         lock (_rendering)
         {
             foreach (var refresh in _collectors.Values) refresh();

@@ -9,7 +9,8 @@ namespace Weir.Routing.Foundation.Metrics;
 /// per event that writes its log line and updates its counter.</summary>
 public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 {
-    /// <summary>Containers and files come and go, so only the actors that faulted last keep their series.</summary>
+    /// <summary>The most actors that keep a series in <c>weir_actor_faults_total</c>. Containers and files come and go,
+    /// so the actor whose last fault is oldest loses its series.</summary>
     internal const int FaultedActorsMax = 10_000;
 
     private readonly List<string> _faultedActors = [];

@@ -43,7 +43,8 @@ public sealed class StreamMetric(
     public StreamSeries? Of(LabelSet labels)
     {
         if (_bySet.TryGetValue(labels, out var known)) return known;
-        // Label sets that differ only in omitted labels share a series, so this cache can outgrow the series.
+        // Bound the cache separately, because many label sets can share one series if they differ only in omitted
+        // labels.
         if (_bySet.Count >= 2 * SeriesMax) _bySet.Clear();
         var text = Render(labels);
         if (!_series.TryGetValue(text, out var series))

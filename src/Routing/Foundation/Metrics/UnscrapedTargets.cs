@@ -1,11 +1,11 @@
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Tracks the targets of all components that have not been scraped in the current round. A round begins
-/// whenever a <c>series_guard</c> is configured, as at startup. Thread-safe.</summary>
+/// <summary>Tracks which scrape targets have not been scraped since a <c>series_guard</c> was last configured, so that
+/// the guard can reserve room for their series. Each such configuration begins a new "round". Thread-safe.</summary>
 internal sealed class UnscrapedTargets
 {
-    /// <summary>Targets that are added within this time of a round's start belong to the round. Counting later ones
-    /// would prolong it without end.</summary>
+    /// <summary>A target that is added within this time after <see cref="BeginRound"/> counts as not yet scraped. Later
+    /// targets do not, or new ones could keep the set from ever becoming empty.</summary>
     internal static readonly TimeSpan DiscoveryTime = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
@@ -39,7 +39,8 @@ internal sealed class UnscrapedTargets
         }
     }
 
-    /// <param name="round">The round in which the scrape began to send its samples.</param>
+    /// <param name="round">The value of <see cref="Round"/> when the scrape began to send its samples. A scrape with an
+    /// older value does not count.</param>
     public void NoteScraped(object target, int round)
     {
         if (_isEmpty) return;

@@ -49,8 +49,8 @@ public class Fragment(
 
     public IReadOnlyList<string> Endpoints { get; internal set; } = endpoints;
 
-    /// <summary>Endpoints that have no entry for its tenant. While the fragment is stored, their copies follow a
-    /// change of <c>other_tenants</c> or of the entries.</summary>
+    /// <summary>The endpoints whose configuration does not list this fragment's tenant. If their tenants or
+    /// <c>other_tenants</c> change while the fragment is stored, it is held, skipped or sent accordingly.</summary>
     internal IReadOnlyList<string> UnlistedAt { get; set; } = [];
 
     /// <summary>The id of a fragment with the same entries under another tenant, or 0. The commit deletes that fragment

@@ -193,8 +193,8 @@ public static class BrokerLimits
     /// change. A session with as large a prefetch count as any earlier one gets all of them.</remarks>
     public static int InHandMax(QueueUse use) => use switch
     {
-        // A fragment has at most 1 MiB uncompressed, and about 128 KiB compressed: 8 MiB for each shard. With small
-        // fragments of many hosts, 64 in each push, and a push every 150 ms, a shard delivers 400 a second.
+        // 64 fragments of about 128 KiB compressed take 8 MiB per shard. If all 64 go into one push every 150 ms, a
+        // shard delivers about 400 fragments per second.
         QueueUse.Shard => 64,
         QueueUse.Parked => 16,
         QueueUse.ParkedIndex => 10_000, // notes are small, and each parked lane keeps one unacknowledged

@@ -28,7 +28,8 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The response header in which a Weir node gives the fault code of a rejection.</summary>
     internal const string FaultHeader = "Weir-Fault";
 
-    /// <summary>The endpoint would have reported an error about any stream. Loki does so only for the last.</summary>
+    /// <summary>Whether the endpoint reports errors for all streams of a push. Loki reports only the last
+    /// error.</summary>
     internal bool CoversAllStreams { get; init; }
 
     /// <summary>The most bytes that are read of a 400 response. Loki writes about 200 bytes for each second of entries

@@ -50,7 +50,8 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// <summary>For a set-aside lane, the ordinary lane that its stream came from.</summary>
     internal LaneKey Origin => this with { Partition = Partition & ((1 << PartitionBits) - 1) };
 
-    /// <param name="number">Its low 21 bits tell the set-aside lanes of this lane apart.</param>
+    /// <param name="number">Identifies the set-aside lane among those of this lane. Only its low 21 bits are
+    /// used.</param>
     internal LaneKey GetSetAside(int number) =>
         this with { Partition = int.MinValue | (number << PartitionBits) | Origin.Partition };
 }

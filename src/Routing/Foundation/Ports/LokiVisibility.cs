@@ -15,8 +15,8 @@ internal static class LokiVisibility
     /// half an hour to reach the queriers.</summary>
     public static readonly TimeSpan FlushedWithin = TimeSpan.FromHours(3);
 
-    /// <summary>Loki sizes the ingesters' window so that current entries are flushed before they leave it, with this
-    /// margin.</summary>
+    /// <summary>An entry that is sent within this time of its timestamp is always visible to queries, because Loki
+    /// flushes it before it leaves <see cref="IngesterWindow"/>.</summary>
     public static readonly TimeSpan CurrentWithin = TimeSpan.FromMinutes(5);
 
     /// <summary>Whether the entry's absence from a query at <paramref name="now"/> proves nothing.</summary>

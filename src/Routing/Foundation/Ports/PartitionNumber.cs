@@ -1,7 +1,8 @@
 namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>The fields of a partition number, and the order between partitions that follows from them.</summary>
-/// <remarks>The spool stores the number with each fragment, so a barrier needs no record of its own.</remarks>
+/// <remarks>The spool stores the partition number with each fragment, so the order between partitions needs no separate
+/// record.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class PartitionNumber
 {

@@ -30,7 +30,8 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
     /// <summary>Adds two hashes, or two sums of them.</summary>
     public static long Add(long hash, long other) => unchecked(hash + other) & HashMask;
 
-    /// <summary>Ignores the encoded size and the edge, which depend on the order of the entries.</summary>
+    /// <summary>Compares two counts, ignoring <see cref="EncodedBytes"/> and <see cref="Edge"/>, which depend on the
+    /// order of the entries.</summary>
     public bool Equals(StreamCount other) =>
         (Labels, Hour, Entries, Hash).Equals((other.Labels, other.Hour, other.Entries, other.Hash));
 
@@ -46,11 +47,13 @@ public sealed record CountedStream(
 /// <param name="Hash">As in <see cref="StreamCount"/>.</param>
 public readonly record struct CountedHour(int Hour, long Entries, long Hash)
 {
-    /// <summary>Null if the lines were sent soon after their timestamps, or if the node runs Weir 0.6.0.</summary>
+    /// <summary>When late lines of this hour were sent. Null if all lines were sent soon after their timestamps, or if
+    /// the node runs Weir 0.6.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LateDelivery? Late { get; init; }
 
-    /// <summary>Null if the hour has had no new entries lately, or if the node runs Weir 0.9.0.</summary>
+    /// <summary>Where the hour's counted entries end. Null if the hour has had no new entries lately, or if the node
+    /// runs Weir 0.9.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StreamEdge? Edge { get; init; }
 }
@@ -98,7 +101,8 @@ public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Oth
     /// nanoseconds. 0 from a node of 0.9.0.</summary>
     public long EdgesSince { get; init; }
 
-    /// <summary>Null if they were not requested, or if the node runs Weir 0.10.0.</summary>
+    /// <summary>The counts of dead letters by stream and hour. Null if they were not requested, or if the node runs
+    /// Weir 0.10.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CountedLetters>? DeadLetters { get; init; }
 }

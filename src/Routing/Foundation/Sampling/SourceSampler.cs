@@ -8,7 +8,8 @@ internal sealed class SourceSampler
     private readonly Lock _gate = new();
     private volatile TrafficSample[] _open = [];
 
-    /// <summary>Reading this once per batch is the only cost while no sample is being taken.</summary>
+    /// <summary>Whether a sample is being taken. Checking this once per batch is the only cost at other
+    /// times.</summary>
     public bool IsSampling => _open.Length > 0;
 
     /// <param name="sources">Ids of the components to sample.</param>

@@ -27,7 +27,8 @@ internal readonly partial struct DisplayUrl(string text)
             var start = Scheme().Match(text).Length;
             var host = FindHost(text, start);
             if (host >= 0) return text[..start] + text[host..FindEnd(text, host, "?#")];
-            // An unescaped / ? or # in a password hides where the password ends.
+            // The address is malformed, perhaps by an unescaped / ? or # in a password. So drop everything up to the
+            // last @.
             var at = text.LastIndexOf('@');
             return at < 0 ? text[..FindEnd(text, 0, "?#")] : text[..start] + text[(at + 1)..FindEnd(text, at, "/?#&")];
         }
@@ -91,10 +92,12 @@ internal readonly partial struct DisplayUrl(string text)
         if (host > start) hidden[start..(host - 1)].Fill(true);
         var path = FindEnd(url, start, "/?#");
         var query = FindEnd(url, path, "?#&;");
-        // Text after one of these characters is probably a query without its question mark, or another option.
+        // Hide the rest of a path after an equals sign or white space. It is probably a query without its question
+        // mark, or another option.
         var stray = FindEnd(url, path, "= \t\n");
         if (stray < query) hidden[(stray + 1)..query].Fill(true);
-        // A scrape escapes the question mark in metrics_path, as Prometheus does. Its query need not have a name.
+        // Hide the text after an escaped question mark (%3F), unless it starts with a parameter name. A scrape escapes
+        // the question mark in metrics_path, as Prometheus does.
         var escaped = url.IndexOf(EscapedQuery, path, query - path, StringComparison.OrdinalIgnoreCase);
         if (escaped >= 0 && !ParameterName().IsMatch(url.AsSpan(escaped + EscapedQuery.Length)))
             hidden[(escaped + EscapedQuery.Length)..query].Fill(true);
@@ -137,14 +140,14 @@ internal readonly partial struct DisplayUrl(string text)
         if (!HostAndPort().IsMatch(url.AsSpan(host..path)) && !IPAddress.IsValid(url.AsSpan(host..path))) return -1;
         if (MistypedScheme().IsMatch(url)) return -1;
 
-        // An @ after an equals sign of the query belongs to a value, which has its own rule.
+        // Look for a password's @ only before the first query value, because values are checked separately.
         var values = FindEnd(url, FindEnd(url, path, "?"), "=");
         var at = url.AsSpan(0, values).LastIndexOf('@');
         return at > path && EndsPassword(url[start..path], url[path..at], url[(at + 1)..values]) ? at + 1 : host;
     }
 
-    /// <summary><c>ann:123/abc@loki/push</c> is valid for the host "ann", but its author meant a password. The @ in
-    /// <c>web:8443/@ann</c> and <c>shop.example:8443/users/ann@example.com</c> is part of the path.</summary>
+    /// <summary>Whether an @ in the path really ends a password. <c>ann:123/abc@loki/push</c> is valid for the host
+    /// "ann", but its author meant a password. The @ in <c>web:8443/@ann</c> is part of the path.</summary>
     private static bool EndsPassword(string authority, string beforeAt, string afterAt)
     {
         if (beforeAt.Contains(':')) return true;
@@ -168,7 +171,8 @@ internal readonly partial struct DisplayUrl(string text)
     [GeneratedRegex(@"^(?:https?(?:/|:///)|\w*//.*@)", RegexOptions.IgnoreCase)]
     private static partial Regex MistypedScheme();
 
-    /// <summary>The host may be empty, as for a listener or a socket, or a placeholder.</summary>
+    /// <summary>Matches a host with an optional port. The host may be a placeholder, or empty as for a listener or a
+    /// socket.</summary>
     [GeneratedRegex(@"^(?:[\w.*$<>%-]*|\[[\w:.%]+\])(?::0*[0-9]{1,5})?\z")]
     private static partial Regex HostAndPort();
 

@@ -27,7 +27,7 @@ internal static partial class EmbeddedUrls
     /// <summary>Marks an address whose parts can be placeholders, as in <c>http://${HOST}:${PORT}/</c>.</summary>
     public static void MarkTemplate(string address, Span<bool> hidden)
     {
-        // Zeros are valid in every part of an address.
+        // Replace each placeholder with zeros of the same length, which are valid in every part of an address.
         new DisplayUrl(Placeholder().Replace(address, match => new string('0', match.Length))).Mark(hidden);
         foreach (Match match in Placeholder().Matches(address))
         {
@@ -36,7 +36,7 @@ internal static partial class EmbeddedUrls
         }
     }
 
-    // An image such as nginx:1.27@sha256:4c0f… does not match.
+    // Matches URLs, and addresses with a password or a query. An image such as nginx:1.27@sha256:4c0f… does not match.
     [GeneratedRegex("""
         (?: \b[a-z][a-z0-9+]{0,20}:// | \bhttps?(?::/|//)
           | (?<![^\s"'`=,\[({]) [\w.%+-]+:[^\s/"]{1,200}@(?:[\w.-]+|\[[\w:.]+\])(?::\d{1,5})?(?![\w.:-])

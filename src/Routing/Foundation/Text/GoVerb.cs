@@ -64,7 +64,7 @@ internal readonly record struct GoVerb(char Letter, string Flags, int Width, int
         var decimals = Math.Clamp(Precision < 0 ? 6 : Precision, isGeneral ? 1 : 0, DecimalsMax)
             .ToString(CultureInfo.InvariantCulture);
         var text = size.ToString(Letter + decimals, CultureInfo.InvariantCulture);
-        // .NET writes three digits of an exponent, Go two at least.
+        // Remove the exponent's leading zero, because .NET writes at least three digits and Go at least two.
         return sign + (Letter is 'e' or 'E' && text is [.., '+' or '-', '0', _, _] ? text[..^3] + text[^2..] : text);
     }
 

@@ -22,7 +22,7 @@ public static class TextDecoding
             [0, 0, 0xfe, 0xff, ..] => (Utf32BigEndian, 4),
             [0xff, 0xfe, ..] => (Encoding.Unicode, 2),
             [0xfe, 0xff, ..] => (Encoding.BigEndianUnicode, 2),
-            // No text in UTF-8 has a zero in every other byte.
+            // Without a byte order mark, a zero in every other byte indicates UTF-16.
             [> 0, 0, > 0, 0, ..] => (Encoding.Unicode, 0),
             [0, > 0, 0, > 0, ..] => (Encoding.BigEndianUnicode, 0),
             _ => (Encoding.UTF8, 0),
