@@ -36,8 +36,8 @@ public sealed class AlloyStorage(string folder)
     /// <summary>Returns the path of a component's positions file, whether or not the file exists.</summary>
     public string FileOf(string component) => Path.Combine(folder, component, FileName);
 
-    /// <summary>Registers the labels that Alloy would give to a source's targets. Alloy finds a position by its
-    /// labels.</summary>
+    /// <summary>Registers the labels that Alloy would give to a source's targets. They are part of the key in Alloy's
+    /// positions file.</summary>
     /// <param name="labels">Returns the labels for each position key. It is called only by
     /// <see cref="LabelsOf"/>.</param>
     public void Label(string component, Func<IEnumerable<KeyValuePair<string, IEnumerable<Label>>>> labels) =>

@@ -6,8 +6,9 @@ namespace Weir.Node.Sources;
 /// identical timestamp.</summary>
 internal static class ArrivalTime
 {
-    /// <summary>Lines stay in order when the clock is set back by up to this much. After a larger step they follow the
-    /// clock: Loki rejects lines that are ten minutes ahead.</summary>
+    /// <summary>If the clock is set back by at most this much, timestamps keep increasing, so lines stay in order.
+    /// After a larger step, timestamps follow the clock, because Loki rejects lines that are ten minutes in the
+    /// future.</summary>
     private const long AheadMax = 60 * UnixNanoseconds.PerSecond;
 
     /// <param name="previous">The timestamp of the previous line. All values are Unix nanoseconds.</param>

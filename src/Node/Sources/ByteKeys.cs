@@ -16,8 +16,8 @@ internal sealed class ByteKeys : IEqualityComparer<byte[]>, IAlternateEqualityCo
 
     public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
 
-    /// <summary>FNV-1a over eight bytes at a time. Keys are short, and about 20 are hashed for each entry. XXH3 takes
-    /// up to twice as long for such keys.</summary>
+    /// <summary>Hashes a key with FNV-1a, eight bytes at a time. Keys are short, and about 20 are hashed for each log
+    /// entry. XXH3 takes up to twice as long for such keys.</summary>
     public int GetHashCode(ReadOnlySpan<byte> key)
     {
         var hash = Fnv1a.Start ^ (ulong)key.Length;

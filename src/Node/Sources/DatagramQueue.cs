@@ -6,14 +6,16 @@ namespace Weir.Node.Sources;
 
 /// <summary>Queues datagrams between the socket and the pipeline. One buffer is filled while the other is
 /// processed.</summary>
-/// <remarks>When the queue is full, it rejects datagrams so that they can be counted: an unread socket would drop them
-/// silently. The pipeline's loop is paced like the reader of a connection.</remarks>
+/// <remarks>When the queue is full, it rejects datagrams so that they can be counted. If the socket were left unread
+/// instead, the kernel would drop them silently. The consumer pauses between reads, as the reader of a connection does,
+/// to collect larger batches.</remarks>
 internal sealed class DatagramQueue(TimeProvider time)
 {
     /// <summary>Capacity of each of the two buffers.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
-    /// <summary>A pause ends early when this many bytes are queued, which leaves room for a burst.</summary>
+    /// <summary>The consumer's pause between two reads ends early when this many bytes are queued, which leaves room
+    /// for a burst.</summary>
     private const int BusyBytes = 128 * 1024;
 
     private readonly ReadTick _tick = ReadTick.For(time);
@@ -23,7 +25,7 @@ internal sealed class DatagramQueue(TimeProvider time)
     private Datagrams _filling = new();
     private Datagrams _emptying = new();
     private long _added;
-    private int _wakeBytes = int.MaxValue; // the fill at which the waiting loop is woken
+    private int _wakeBytes = int.MaxValue; // the waiting consumer is woken when this many bytes are queued
 
     public UnreadData? Measure(string address)
     {

@@ -21,8 +21,8 @@ internal sealed class DatagramReceiver(ListenSocket lease, ListenerProgress prog
     /// <c>net.core.rmem_max</c>.</summary>
     private const int ReceiveBufferBytes = 4 * 1024 * 1024;
 
-    /// <summary>Maximum number of datagrams read between two checks for a stop. The kernel's buffer holds
-    /// fewer.</summary>
+    /// <summary>Maximum number of datagrams that are read before the receiver checks for a stop request. The kernel's
+    /// buffer holds fewer, so a stop still drains it.</summary>
     private const int DatagramsAtOnceMax = 16 * 1024;
 
     private readonly Socket _socket = lease.Socket;

@@ -7,7 +7,7 @@ namespace Weir.Node.Sources;
 /// <summary>Converts field values, which may contain any bytes, to valid UTF-8.</summary>
 internal static class FieldText
 {
-    // U+FFFD takes three bytes, and may replace a single byte.
+    // The maximum growth of a value, as a factor: one invalid byte becomes U+FFFD, which takes three bytes.
     private const int GrowthMax = 3;
 
     /// <summary>Copies a value, and replaces invalid UTF-8 with U+FFFD.</summary>

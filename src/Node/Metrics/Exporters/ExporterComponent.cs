@@ -13,7 +13,7 @@ internal abstract class ExporterComponent<TOptions>(IComponentHost host, Exporte
 {
     private IDisposable? _page;
 
-    /// <summary>The target's <c>instance</c>.</summary>
+    /// <summary>The value of the <c>instance</c> label on the exported scrape target.</summary>
     protected virtual string Instance => pages.Instance;
 
     /// <inheritdoc/>

@@ -22,7 +22,8 @@ internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Ful
     /// <summary>The <c>instance</c> label of the exporters that describe this host.</summary>
     public string Instance => HostName.Read(hostNameForm).Instance;
 
-    /// <summary>Where the page of a component is found, on the in-process address and the admin endpoint.</summary>
+    /// <summary>Returns the URL path of an exporter's metrics, both for in-process scrapes and in the admin
+    /// API.</summary>
     public static string PathOf(string id) => Prefix + id + Suffix;
 
     /// <returns>The component's id, or "" if the path is not that of a metrics page.</returns>
@@ -30,7 +31,8 @@ internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Ful
         path.StartsWith(Prefix, StringComparison.Ordinal) && path.EndsWith(Suffix, StringComparison.Ordinal)
         && path.Length > Prefix.Length + Suffix.Length ? path[Prefix.Length..^Suffix.Length] : "";
 
-    /// <summary>The target by which <c>prometheus.scrape</c> finds the page of a component.</summary>
+    /// <summary>Returns the labels of the scrape target through which <c>prometheus.scrape</c> reads an exporter's
+    /// metrics.</summary>
     public static Dictionary<string, string> TargetOf(string id, string job) => new(StringComparer.Ordinal)
     {
         ["__address__"] = Address,
@@ -58,7 +60,7 @@ internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Ful
         });
     }
 
-    /// <summary>Adds an exporter that has a page for each target.</summary>
+    /// <summary>Registers a multi-target exporter, which probes the target that each scrape names.</summary>
     /// <returns>The registration. Dispose it when the exporter stops.</returns>
     public IDisposable Add(string id, IProber prober) => Add(id, async (query, page, cancel) =>
     {

@@ -5,7 +5,7 @@ using Weir.Node.Platform.Http.Server;
 namespace Weir.Node.Metrics.Exporters;
 
 /// <summary>Serves the metrics of an exporter at <c>/api/v0/component/{id}/metrics</c>, as Alloy does.</summary>
-/// <remarks>An id within a custom component has slashes.</remarks>
+/// <remarks>The id of an exporter inside a custom component contains slashes, so the route is a catch-all.</remarks>
 internal sealed class ExporterRoutes(ExporterPages pages) : IAdminRoutes
 {
     /// <summary>The timeout of a scrape that sends no timeout header.</summary>

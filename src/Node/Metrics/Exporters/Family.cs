@@ -3,7 +3,7 @@ namespace Weir.Node.Metrics.Exporters;
 /// <summary>A metric family: the name, help and type that its samples share. Instances are compared by identity, so
 /// create each only once.</summary>
 /// <param name="name">The full metric name, such as <c>node_load1</c>.</param>
-/// <param name="help">One line; the text that the original exporter has.</param>
+/// <param name="help">The one-line HELP text of the metric.</param>
 /// <param name="type"><c>counter</c>, <c>gauge</c> or <c>untyped</c>.</param>
 internal sealed class Family(string name, string help, string type)
 {

@@ -18,7 +18,7 @@ internal sealed class FamilyPage
 
     public FamilyPage() => _writer = new ExpositionWriter(_text);
 
-    /// <summary>Samples since the last <see cref="Clear"/>.</summary>
+    /// <summary>The number of samples added since the last <see cref="Clear"/>.</summary>
     public int Count => _lines.Count;
 
     /// <param name="labels">The same names, in the same order, for all samples of the family.</param>
@@ -60,7 +60,8 @@ internal sealed class FamilyPage
         _lines.Clear();
     }
 
-    /// <summary>Makes the text since <paramref name="start"/> the family's last sample.</summary>
+    /// <summary>Appends a sample to its family. The sample's text is the end of the buffer, from offset
+    /// <paramref name="start"/>.</summary>
     private void Join(Family family, int start)
     {
         var line = _lines.Count;

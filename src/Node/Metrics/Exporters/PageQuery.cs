@@ -4,7 +4,7 @@ namespace Weir.Node.Metrics.Exporters;
 
 /// <summary>The parameters of a scrape of a multi-target exporter.</summary>
 /// <param name="Target">The <c>target</c> parameter, or "" if there is none.</param>
-/// <param name="Module">"" for the exporter's default.</param>
+/// <param name="Module">The <c>module</c> parameter, or "" for the exporter's default module.</param>
 /// <param name="Timeout">The scrape's timeout.</param>
 /// <param name="IsForeign">Whether the request came over the network. It may then probe only configured
 /// targets.</param>

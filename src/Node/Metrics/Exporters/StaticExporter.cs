@@ -24,14 +24,14 @@ public sealed record StaticExporterOptions : IValidated
         samples.Begin(0);
         if (new PageReader().TryRead(ToPage(), ExpositionFormat.Text, new PageOptions(0), samples, out var problem))
             problem = samples.Problem;
-        _ = samples.Fail(); // releases its batches
+        _ = samples.Fail(); // releases the batches of parsed samples
         if (problem.Length > 0) problems.Add("text", problem, "write one sample per line: name{label=\"value\"} 1");
     }
 
     internal byte[] ToPage() => Encoding.UTF8.GetBytes(Text.Trim() + "\n");
 }
 
-/// <summary><c>prometheus.exporter.static</c>: a page that never changes.</summary>
+/// <summary><c>prometheus.exporter.static</c>: exports fixed metrics that are written in the configuration.</summary>
 internal sealed class StaticExporter(IComponentHost host, ExporterPages pages)
     : ExporterComponent<StaticExporterOptions>(host, pages, "integrations/static")
 {

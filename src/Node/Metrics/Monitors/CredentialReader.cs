@@ -9,8 +9,8 @@ namespace Weir.Node.Metrics.Monitors;
 /// <param name="namespace">The resource's namespace. It cannot refer to Secrets in other namespaces.</param>
 internal sealed class CredentialReader(WatchPool pool, string @namespace, MonitorOptions options)
 {
-    /// <summary>A placeholder for a value that has not been fetched. Parsing continues with it, so that all references
-    /// are requested at once.</summary>
+    /// <summary>A placeholder for a Secret or ConfigMap value that has not been fetched. Parsing continues with it, so
+    /// that one pass finds and requests all of a resource's references.</summary>
     private const string Unknown = "unknown";
 
     /// <summary>The referenced Secrets and ConfigMaps, each with its data at the time of reading.</summary>
@@ -24,7 +24,7 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
     public HttpClientOptions Read(SpecField owner, SpecField proxy)
     {
         var tokenFile = FileOf(owner["bearerTokenFile"], "authorization");
-        // Charts write this field with an empty name.
+        // Ignore a bearerTokenSecret with an empty name, which Helm charts often write.
         var token = tokenFile.Length == 0 && owner["bearerTokenSecret"] is var given && given["name"].Text.Length > 0
             ? SecretOf(given) : null;
         return owner.Checked(new HttpClientOptions
@@ -60,7 +60,8 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
         Proxy = ReadProxy(oauth2),
     });
 
-    /// <summary>The schema allows settings for a proxy that is not used. They have no effect.</summary>
+    /// <summary>Reads the proxy settings. If neither <c>proxyUrl</c> nor <c>proxyFromEnvironment</c> is set, the other
+    /// proxy fields are ignored, because the schema allows them without a proxy.</summary>
     private ProxyOptions ReadProxy(SpecField owner)
     {
         var url = owner["proxyUrl"];

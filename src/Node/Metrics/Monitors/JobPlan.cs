@@ -14,8 +14,8 @@ namespace Weir.Node.Metrics.Monitors;
 internal sealed class JobPlan(
     ScrapeOptions options, IReadOnlyList<ITargetSource> sources, RelabelRules targetRules, RelabelRules? metricRules)
 {
-    /// <summary>The shortest scrape interval, as for <c>prometheus.scrape</c>. One loop starts the scrapes of all
-    /// resources.</summary>
+    /// <summary>The shortest allowed scrape interval, the same as for <c>prometheus.scrape</c>. One loop starts the
+    /// scrapes of all resources, so a shorter interval could delay the others.</summary>
     public static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(10);
 
     private IReadOnlyList<ITargetSource> _listed = [];
@@ -26,8 +26,8 @@ internal sealed class JobPlan(
 
     public IReadOnlyList<ITargetSource> Sources => sources;
 
-    /// <param name="before">The job's previous plan. Its sources substitute for those that are not listed yet, so that
-    /// a reload marks no live series stale.</param>
+    /// <param name="before">The job's previous plan. Its targets are used for sources whose first listing has not
+    /// completed, so that a reload does not mark live series stale.</param>
     /// <returns>The job, which is the same instance as before if nothing has changed.</returns>
     public ScrapeJob MakeJob(PageClient client, LabelSets sets, DateTimeOffset started, JobPlan? before)
     {
@@ -68,7 +68,8 @@ internal sealed class JobPlan(
         return "";
     }
 
-    /// <summary>Rules see the settings of the job as labels, as in Prometheus.</summary>
+    /// <summary>Adds the job's name, scheme, path and other settings to a target's labels, so that relabeling rules can
+    /// read them, as in Prometheus. Labels that the target already has are kept.</summary>
     private Dictionary<string, string> WithJob(IReadOnlyDictionary<string, string> target)
     {
         var labels = new Dictionary<string, string>(target, StringComparer.Ordinal);
@@ -87,7 +88,8 @@ internal sealed class JobPlan(
         }
     }
 
-    /// <summary>Prometheus writes <c>1m</c> where Go writes <c>1m0s</c>.</summary>
+    /// <summary>Formats a duration as Prometheus does, without trailing zero units: <c>1m</c> instead of Go's
+    /// <c>1m0s</c>.</summary>
     private static string Shortest(TimeSpan time) => GoDuration.Format(time)
         .Replace("m0s", "m", StringComparison.Ordinal).Replace("h0m", "h", StringComparison.Ordinal);
 }

@@ -116,7 +116,8 @@ internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSou
         var names = options.Namespaces.Count == 0 || options.Namespaces.Contains("") ? [""] : options.Namespaces;
         var lists = names.Distinct().ToDictionary(name => name, name => pool.Open<MonitorObject>(
             options.Kind.PathIn(name)));
-        // Check this before reading the objects, because a listing may complete in between.
+        // Find the namespaces that have not been listed yet before reading the objects. In the other order, a listing
+        // that completes in between would make its resources look deleted.
         var unknown = lists.Where(list => !list.Value.IsListed).Select(list => list.Key).ToList();
         var selector = options.Selector.Selector;
         _jobs.Follow(

@@ -19,7 +19,7 @@ internal sealed class MonitorHealth(IComponentHost host)
 
     private readonly Lock _gate = new();
     private IReadOnlyList<Fault> _ofResources = [], _ofTargets = [];
-    private string? _resourceCount; // null until the first list
+    private string? _resourceCount; // status text such as "3 Probes"; null until the first listing
     private string _targetCount = "0 targets";
 
     public static Fault CreateInvalid(string error) => ScrapeFaults.ResourceInvalid.Create().With("error", error);
@@ -58,7 +58,8 @@ internal sealed class MonitorHealth(IComponentHost host)
         }
     }
 
-    /// <summary>The fault of one resource is a warning, because the others are still scraped.</summary>
+    /// <summary>Names the resource in one of its faults, and sets the level to warning, because the other resources are
+    /// still scraped.</summary>
     private static Fault Attribute(Fault fault, string resource) => fault with
     {
         Level = FaultLevel.Warning, Subject = fault.Subject.Length > 0 ? $"{fault.Subject} for {resource}" : resource,

@@ -22,7 +22,8 @@ internal sealed record KnownMonitor(
 /// <remarks>While a response from the API is pending, the affected jobs keep running unchanged.</remarks>
 internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
 {
-    // Empty on purpose, so that the authors of resources cannot reach this process's exporters.
+    // This registry of in-process exporters stays empty on purpose, so that the author of a ServiceMonitor or another
+    // resource cannot scrape Weir's own exporters.
     private readonly ExporterPages _exporters = new();
     private volatile IReadOnlyList<KnownMonitor> _monitors = [];
 

@@ -14,8 +14,8 @@ namespace Weir.Node.Metrics.Monitors;
 /// path.</remarks>
 internal sealed class MonitorReader(MonitorObject resource, MonitorOptions options, WatchPool pool)
 {
-    /// <summary>Maximum number of endpoints, target lists or namespaces in one resource, because each needs a client or
-    /// watches.</summary>
+    /// <summary>Maximum number of endpoints, target lists or namespaces in one resource. The limit exists because each
+    /// of them needs an HTTP client or Kubernetes watches.</summary>
     public const int PartsMax = 500;
 
     public SpecField Spec => new(resource.Spec, "spec");
@@ -68,7 +68,7 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
         };
     }
 
-    /// <summary>The objects that a resource selects.</summary>
+    /// <summary>Creates the target sources for the Kubernetes objects that a resource's selectors match.</summary>
     /// <param name="owner">The object that has <c>selector</c> and <c>namespaceSelector</c>.</param>
     /// <returns>One source for each namespace, so that an unreadable namespace does not affect the others.</returns>
     public IReadOnlyList<ITargetSource> ReadSelection(SpecField owner, KubernetesRole role)
@@ -99,7 +99,8 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
                 [.. options.Rules.Select(Rule.WithDefaults), Rule.Copy("job", "__tmp_prometheus_job_name"), .. rules]),
             Rule.Read(owner["metricRelabelings"]) is { Count: > 0 } ofSeries ? new RelabelRules(ofSeries) : null);
 
-    /// <summary>A Probe has a list of names with values, where the other kinds have a map.</summary>
+    /// <summary>Reads the URL query parameters in <c>params</c>. A Probe has a list of names with values, and the other
+    /// kinds have a map.</summary>
     private static Dictionary<string, IReadOnlyList<string>> ReadParameters(SpecField given)
     {
         if (given.Value.ValueKind != JsonValueKind.Array) return given.ToMap(values => values.Texts());

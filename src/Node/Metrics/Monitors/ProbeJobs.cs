@@ -3,7 +3,8 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary>The job of a Probe: its prober is scraped, once for each listed target or path of an ingress.</summary>
+/// <summary>Builds the scrape job of a Probe resource. It scrapes the prober once for each static target or ingress
+/// path.</summary>
 internal static class ProbeJobs
 {
     private const string Meta = Rule.Meta;

@@ -9,7 +9,8 @@ internal static class Rule
     public const string Meta = "__meta_kubernetes_";
     public const string Address = "__address__";
 
-    /// <summary>Maximum number of rules in a list, because each costs time for every target or series.</summary>
+    /// <summary>Maximum number of relabeling rules in one list. Each rule costs time for every target or
+    /// series.</summary>
     private const int RulesMax = 1000;
 
     public static RuleOptions Set(string label, string value) => new() { TargetLabel = label, Replacement = value };

@@ -8,7 +8,7 @@ namespace Weir.Node.Metrics.Monitors;
 
 /// <summary>A field of a resource, which may be absent. Reading it as the wrong type throws a
 /// <see cref="ComponentException"/> with its path.</summary>
-/// <param name="Path">As in <c>spec.endpoints[0].port</c>.</param>
+/// <param name="Path">The field's path for error messages, such as <c>spec.endpoints[0].port</c>.</param>
 internal readonly record struct SpecField(JsonElement Value, string Path)
 {
     public bool IsSet => Value.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);

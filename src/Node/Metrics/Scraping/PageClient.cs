@@ -46,7 +46,8 @@ internal readonly record struct PageAnswer(ExpositionFormat Format, ScrapeFailur
 /// <exception cref="ComponentException">Thrown by the constructor if a certificate cannot be read.</exception>
 internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters, TimeProvider time) : IDisposable
 {
-    /// <summary>The cap on <c>body_size_limit</c>, because a page is held in one buffer.</summary>
+    /// <summary>The highest effective value of <c>body_size_limit</c>, 1 GiB. A scrape response must fit into one
+    /// buffer.</summary>
     private const long LimitMax = 1L << 30;
 
     private static readonly string[] MediaTypes =
@@ -101,7 +102,8 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
-            // This supervises the exporter: its failure must not restart the scrapes of the other targets.
+            // Turn any exception of an exporter into a failed scrape, so that it does not restart the scrapes of other
+            // targets.
             return PageAnswer.Failed(ScrapeFailure.Exporter, $"{failure.GetType().Name}: {failure.Message}");
         }
 
@@ -148,7 +150,8 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         return request;
     }
 
-    /// <summary>The formats by preference, as Prometheus lists them: weights fall from 0.6.</summary>
+    /// <summary>Builds the <c>Accept</c> header: the formats in order of preference, with quality values that fall from
+    /// 0.6 in steps of 0.1, as in Prometheus.</summary>
     internal static string AcceptOf(ScrapeOptions options)
     {
         var weight = MediaTypes.Length + 1;

@@ -53,8 +53,8 @@ internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSourc
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>After a reload, a new discovery has no targets until its first listing. The former targets are scraped
-    /// until then, so that their series are not marked stale.</summary>
+    /// <summary>Returns jobs for the targets from before a reload, while a new discovery component has not delivered
+    /// its first listing. They keep being scraped, so that their series are not marked stale.</summary>
     private IEnumerable<ScrapeJob> KeepFormerTargets(ScrapeJob next)
     {
         var unlisted = Host.UnlistedDiscoveries;

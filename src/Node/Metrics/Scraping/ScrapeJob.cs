@@ -13,8 +13,8 @@ internal sealed record ScrapeJob(
     string Name, ScrapeOptions Options, ScrapeRules Rules, PageClient Client, IReadOnlyList<ScrapeTarget> Targets,
     IReadOnlyList<string> Unusable, string Refusal)
 {
-    /// <summary>Each target's resource attributes. They are stored separately, because targets that differ only in them
-    /// are scraped once.</summary>
+    /// <summary>The OpenTelemetry resource attributes of each target. They are not part of the target itself, so that
+    /// targets that differ only in these attributes are scraped once.</summary>
     private Dictionary<ScrapeTarget, LabelSet> ResourceAttributes { get; init; } = [];
 
     /// <param name="started">When this node began to scrape.</param>
@@ -43,7 +43,8 @@ internal sealed record ScrapeJob(
         var refusal = options.TargetLimit > 0 && targets.Count > options.TargetLimit
             ? $"target_limit exceeded: {targets.Count} targets, the limit is {options.TargetLimit}" : "";
         var rules = options.Rules;
-        // Add no zero samples before this node's start, or in a cluster: newer samples may already have been sent.
+        // Add zero samples only for counters that started after this node began to scrape, and never in a cluster.
+        // Otherwise newer samples of the series may already have been sent.
         if (options is { StartTimestampZeroIngestion: true, IsClustered: false })
             rules = rules with { StartsAfter = started.ToUnixTimeMilliseconds() };
         return new ScrapeJob(name, options with { Targets = [] }, rules, client, [.. targets], unusable, refusal)

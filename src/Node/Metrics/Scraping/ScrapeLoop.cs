@@ -83,7 +83,8 @@ internal sealed class ScrapeLoop(
             while (true)
             {
                 cancel.ThrowIfCancellationRequested();
-                // Take the retired clients first, so that the jobs read afterwards use none of them.
+                // Collect the HTTP clients of replaced jobs before reading the current jobs, so that no current job
+                // uses a client that is about to be disposed.
                 var retired = TakeRetired();
                 if (_jobs is { } jobs && !ReferenceEquals(_followed, jobs)) Follow(jobs);
                 if (retired is not null) _ = DisposeAfterAsync(retired, [.. _scrapers.Select(one => one.Running)]);
@@ -130,7 +131,8 @@ internal sealed class ScrapeLoop(
             else missing.Add((job, target));
         }
 
-        // A target with the same labels continues its series, even with another address, job or interval.
+        // If a new target has the same labels as a removed one, reuse the scraper, so that the series continue even
+        // with another address, job or interval.
         var byLabels = known.Values.GroupBy(scraper => scraper.Target.Labels)
             .ToDictionary(group => group.Key, group => group.First());
         foreach (var (job, target) in missing)
@@ -174,7 +176,8 @@ internal sealed class ScrapeLoop(
         {
             var now = Now;
             if (due > now) return due - now < Idle ? due - now : Idle;
-            // After a pause of the host, missed scrapes are skipped.
+            // Schedule the next scrape at the first interval boundary after now. This skips the scrapes that were
+            // missed while the host was suspended.
             var interval = scraper.Target.Interval;
             _due.DequeueEnqueue(scraper, due + interval * (Math.Floor((now - due) / interval) + 1));
             if (!scraper.Running.IsCompleted) scraper.Skip();
@@ -217,7 +220,8 @@ internal sealed class ScrapeLoop(
     private TimeSpan FirstWait(ScrapeJob job, ScrapeTarget target)
     {
         var interval = target.Interval.Ticks;
-        // Two jobs may have a target with equal labels, and a backend accepts only one sample per series and timestamp.
+        // Mix the job's name into the offset, so that two jobs scrape targets with equal labels at different times. A
+        // backend accepts only one sample per series and timestamp.
         var ofJob = job.Name.Length == 0 ? 0 : TableHash.Of(Encoding.UTF8.GetBytes(job.Name), 0);
         var offset = (long)((target.Labels.Hash ^ ofJob) % (ulong)interval);
         return TimeSpan.FromTicks((offset + interval - (host.Time.GetUtcNow().Ticks % interval)) % interval);

@@ -16,9 +16,9 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
     /// <summary>The page size limit if <c>body_size_limit</c> is not set: about a million samples.</summary>
     public const long BytesMax = 128L * 1024 * 1024;
 
-    private byte[] _bytes = []; // empty until the target responds, which can take seconds
+    private byte[] _bytes = []; // allocated only when the target responds, which can take seconds
     private int _used;
-    private int _bytesMax = int.MaxValue; // the buffer never needs to grow beyond this
+    private int _bytesMax = int.MaxValue; // the body size limit plus 1; the buffer stops doubling there
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _used);
 

@@ -22,10 +22,12 @@ internal sealed class TargetScraper(
     IComponentHost host, ScrapeMetrics metrics, SeriesHandover handover,
     Func<IReadOnlyList<ISamplesReceiver>> receivers, Action changed) : IDisposable
 {
-    /// <summary>After this many late sends in a row, the target counts as blocked between its sends too.</summary>
+    /// <summary>If this many consecutive sends each took so long that a scrape was skipped, the target is reported as
+    /// blocked even while no send is running.</summary>
     private const int LateSendsMax = 2;
 
-    /// <summary>Added to the timeout, which cannot interrupt the system call of a built-in exporter.</summary>
+    /// <summary>A scrape counts as hung once it has run this long past its timeout. That can happen because a timeout
+    /// cannot interrupt a system call in a built-in exporter.</summary>
     private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(30);
 
     private readonly SamplesFanOut _inlet = new(receivers);
@@ -44,7 +46,7 @@ internal sealed class TargetScraper(
     private volatile Outcome? _lastSuccess;
     private int _pageBytes;
     private List<LabelSet> _offered = [];
-    private int _turnsGone; // due times since discovery removed the target
+    private int _turnsGone; // how often a scrape was due since discovery removed the target
 
     public ScrapeJob Job { get; set; } = null!;
 
@@ -138,7 +140,8 @@ internal sealed class TargetScraper(
 
     private async Task ScrapeAsync(ScrapeJob job, ScrapeTarget target, DateTimeOffset at, CancellationToken cancel)
     {
-        // Series labels depend on the rules and the target. If these change, mark the old series stale just before.
+        // If the scrape rules or the target's labels have changed, the series get new labels. Mark the old series
+        // stale, 1 ms before this scrape.
         if (_madeFor != (job.Rules, target.Labels))
         {
             await EndAsync(at.AddMilliseconds(-1), cancel);
@@ -158,7 +161,9 @@ internal sealed class TargetScraper(
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
-        if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds()); // the target is back
+        // If a removed target has returned, stop offering its old series to a successor, and mark the unclaimed ones
+        // stale.
+        if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds());
         var outcome = new Outcome(
             answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept,
             Classify(target, answer, counts));
@@ -171,7 +176,7 @@ internal sealed class TargetScraper(
                 answer.Failure == ScrapeFailure.BodySizeLimit ? -1 : page.Written.Length);
         }
 
-        // Allow for slight growth of the page. A failed scrape says nothing about the next size.
+        // Size the next scrape's buffer 1/16 larger than this response. After a failure, there is no estimate.
         _pageBytes = answer.Failure == ScrapeFailure.None ? page.Written.Length + page.Written.Length / 16 : 0;
         page.Dispose(); // free the buffer before sending, which may be slow
         if (answer.Failure != ScrapeFailure.None)
@@ -184,14 +189,15 @@ internal sealed class TargetScraper(
         _unscraped.NoteScraped(this, round);
     }
 
-    /// <summary>Marks the series of a removed target stale. Series that a target at another address could continue
-    /// first wait for such a successor.</summary>
+    /// <summary>Marks the series of a removed target stale. Series that a replacement target at another address could
+    /// continue are first offered to it for a few intervals.</summary>
     private async Task RetireAsync(int turn, DateTimeOffset at, bool isShared, CancellationToken cancel)
     {
         if (_samples is null) return;
         if (turn == 1)
         {
-            // In a cluster, the successor may be scraped on another node, so no stale marker is safe.
+            // Offer the series that a replacement target could continue. In a cluster, the replacement may be scraped
+            // by another node, so these series are forgotten without a stale marker.
             var portable = _samples.ReleasePortableSeries();
             if (!isShared) handover.Offer(_offered = portable);
             await EndAsync(at, cancel);
@@ -203,7 +209,8 @@ internal sealed class TargetScraper(
         }
     }
 
-    /// <returns>The offered series that no target has continued.</returns>
+    /// <returns>The series that this removed target offered to replacement targets, and that none of them has
+    /// continued.</returns>
     private List<LabelSet> WithdrawOffer()
     {
         var unclaimed = handover.Withdraw(_offered);

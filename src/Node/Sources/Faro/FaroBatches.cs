@@ -13,8 +13,8 @@ namespace Weir.Node.Sources.Faro;
 /// <param name="bytesHeld">Bytes that the request has already reserved in its share of the memory budget.</param>
 internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, PushShare share, long bytesHeld)
 {
-    /// <summary>A request's metadata is repeated in each of its lines, so a small request can produce many
-    /// bytes.</summary>
+    /// <summary>The limit on the total size of the log lines made from one request. A request's metadata is repeated in
+    /// each line, so a small request can expand to many bytes.</summary>
     private const long LinesBytesMax = 64 * 1024 * 1024;
 
     /// <summary>Maximum length of a label value that comes from the sender. Loki rejects longer values.</summary>
@@ -74,7 +74,8 @@ internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, Pu
         fields.AddAll(item.Fields);
         if (item.Frames.Count > 0) fields.Set(FaroPayload.Stacktrace, StacktraceOf(item, maps));
         fields.AddAll(meta);
-        // Counted before encoding, because names that logfmt strips to nothing also cost time.
+        // Count the fields against the size limit before encoding them. The encoded line may be shorter, because logfmt
+        // drops invalid names, but those names still cost CPU time.
         var length = fields.Length;
         Count(length);
         var line = Encoding.UTF8.GetBytes(
@@ -90,7 +91,7 @@ internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, Pu
         {
             var frame = maps.GetValueOrDefault(sent.File)?.Find(sent.Line, sent.Column) ?? sent;
             text.Append("\n  at ").Append(frame);
-            if (_bytes + text.Length > LinesBytesMax) break; // Count will reject the line
+            if (_bytes + text.Length > LinesBytesMax) break; // over the limit: AddLine will reject the request
         }
 
         return text.ToString();

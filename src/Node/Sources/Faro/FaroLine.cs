@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>Writes fields as Alloy does, byte for byte: queries and dashboards read these lines.</summary>
+/// <summary>Formats Faro fields as a logfmt or JSON line that matches Alloy's byte for byte, because existing queries
+/// and dashboards parse these lines.</summary>
 internal static class FaroLine
 {
     /// <summary>Orders strings by their UTF-8 bytes. In UTF-16 order, surrogates would come before U+E000 to
@@ -51,7 +52,8 @@ internal static class FaroLine
     /// <summary>Formats a number with six decimals, like Go's <c>%f</c>.</summary>
     public static string WithDecimals(double number)
     {
-        // Only odd multiples of 1/128 lie exactly between two six-decimal values. Go rounds them to even.
+        // Go rounds an exact tie to the even digit, so round down if the decimals end in "25". Only odd multiples of
+        // 1/128 lie exactly between two six-decimal values.
         var exact = number.ToString("F7", CultureInfo.InvariantCulture);
         return Math.Abs(number * 128 % 2) == 1 && exact.EndsWith("25", StringComparison.Ordinal)
             ? exact[..^1] : number.ToString("F6", CultureInfo.InvariantCulture);

@@ -77,7 +77,8 @@ internal sealed class FaroMetrics(MetricRegistry metrics, string component)
 
     public void AppCame() => _apps.With(component).Add(1L);
 
-    /// <summary>Also removes the application's series, because senders can choose any number of names.</summary>
+    /// <summary>Records that an application's rate limiter was removed. Also deletes the application's metric series,
+    /// because senders can choose any number of names.</summary>
     public void AppLeft(string app, string environment)
     {
         _apps.With(component).Add(-1L);

@@ -20,7 +20,7 @@ internal sealed class FaroRates(FaroRateOptions options, FaroMetrics metrics, Ti
     private readonly Lock _gate = new();
     private readonly RequestRate _shared = new(options.PerSecond, (int)options.Burst, time);
     private readonly Dictionary<(string Name, string Environment), (RequestRate Rate, long UsedAt)> _apps = [];
-    private ITimer? _sweep; // only while there are applications
+    private ITimer? _sweep; // removes idle applications; null while there are none
     private bool _isDisposed;
 
     /// <summary>Applies the global limit. Called before the request body is read.</summary>

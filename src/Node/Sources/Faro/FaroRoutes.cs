@@ -17,11 +17,12 @@ internal sealed class FaroRoutes(
     private const string Collect = "collect";
     private const string Other = "other";
 
-    /// <summary>Memory for a body, its JSON document and its fields, as a multiple of the body's size.</summary>
+    /// <summary>The estimated memory for a request body, its JSON document and its parsed fields, as a multiple of the
+    /// body's size.</summary>
     private const int ParsedGrowth = 10;
 
-    /// <summary>Longest wait for the spool. Together with the wait for source maps, it stays below Faro's timeout of
-    /// ten seconds.</summary>
+    /// <summary>How long a request waits for its data to reach the spool. Together with the wait for source maps, this
+    /// stays below the Faro SDK's request timeout of ten seconds.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(6);
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
@@ -79,8 +80,8 @@ internal sealed class FaroRoutes(
         }
     }
 
-    /// <summary>Checks the API key before the rate limit, so that unauthorized senders cannot use up the
-    /// limit.</summary>
+    /// <summary>Handles a request to <c>/collect</c>. Checks the API key before the rate limit, so that unauthorized
+    /// senders cannot use up the limit.</summary>
     private async Task<Answer> CollectAsync(HttpContext context)
     {
         var (settings, request) = (current(), context.Request);
@@ -177,7 +178,9 @@ internal sealed class FaroRoutes(
         _unrecognized.Observe(payload.Items.Count + payload.TraceFacts.Items, payload.HasUnknownFields);
         if (push.Batches is [.., TelemetryBatch { Metadata.Refusal: { } refusal }])
         {
-            metrics.NotHandedOver("traces"); // a retry would duplicate the stored lines
+            // The traces were rejected. Respond with 400 and not 503, because a retry would duplicate the stored log
+            // lines.
+            metrics.NotHandedOver("traces");
             return new Answer(StatusCodes.Status400BadRequest, refusal);
         }
 

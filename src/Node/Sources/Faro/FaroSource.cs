@@ -15,7 +15,8 @@ internal sealed record FaroSettings(FaroReceiverOptions Options, FaroRates Rates
 internal sealed class FaroSource(IComponentHost host, ISourcePositions positions)
     : Component<FaroReceiverOptions>(host), IProgressSource
 {
-    /// <summary>Maximum number of concurrent connections. Each open page keeps one.</summary>
+    /// <summary>Maximum number of concurrent connections. Each browser tab with an instrumented page keeps one
+    /// open.</summary>
     private const int ConnectionsMax = 10_000;
 
     private const string OpenWarning = "anyone who can reach this address can send lines and traces: set api_key in "

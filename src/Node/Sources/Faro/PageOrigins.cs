@@ -7,7 +7,8 @@ internal static class PageOrigins
 {
     private const string Any = "*";
 
-    // The headers that Alloy allows, plus Idempotency-Key, which Faro 2.13 sends with each request.
+    // The request headers that CORS allows: those that Alloy allows, plus Idempotency-Key, which Faro 2.13 sends with
+    // each request.
     private const string Headers =
         "content-type, content-encoding, traceparent, x-api-key, x-faro-session-id, x-scope-orgid, idempotency-key";
 
@@ -20,7 +21,8 @@ internal static class PageOrigins
         answer.Vary = "Origin";
         if (origin.Length == 0 || !allowed.Any(one => FileSystemName.MatchesSimpleExpression(one, origin)))
             return false;
-        // Other characters are invalid in a response header, and no browser sends them in an origin.
+        // Reject an origin that is not printable ASCII. It could not be echoed in a response header, and no browser
+        // sends one.
         if (origin.AsSpan().ContainsAnyExceptInRange('!', '~')) return false;
 
         answer.AccessControlAllowOrigin = allowed.Contains(Any) ? Any : origin;

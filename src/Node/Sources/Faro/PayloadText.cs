@@ -5,7 +5,7 @@ namespace Weir.Node.Sources.Faro;
 /// <summary>Converts the timestamps of a request to Go's format.</summary>
 internal static class PayloadText
 {
-    private const int SecondsLength = 19; // 2024-01-02T03:04:05
+    private const int SecondsLength = 19; // the length of "2024-01-02T03:04:05"
     private const int FractionDigitsMax = 9;
 
     /// <summary>Writes a time of RFC 3339 as Go prints it: <c>2021-09-30 10:46:17.68 +0000 UTC</c>.</summary>

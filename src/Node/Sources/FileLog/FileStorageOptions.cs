@@ -36,7 +36,8 @@ internal sealed record FileStorageOptions : IValidated
 
     public void Validate(OptionProblems problems)
     {
-        // Users usually set a directory because it is on a volume that outlives the container.
+        // Warn that the directory is unused, because users usually set it to keep data on a volume that outlives the
+        // container.
         if (Directory.Length > 0)
             problems.Warn("directory", "Weir keeps queues and positions in its spool, not in this folder",
                 "put --storage.path on a persistent disk");

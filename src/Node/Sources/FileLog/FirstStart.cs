@@ -12,8 +12,8 @@ internal sealed class FirstStart
 {
     private const string Key = "first start";
 
-    // Files found after this period are read from the start, however old: they were moved here, or written to after a
-    // long idle time.
+    // For this long after the first start, start_at = "end" applies. Files that are found later are read from their
+    // beginning, however old, because they were moved here or written to after a long idle time.
     private static readonly TimeSpan Starting = TimeSpan.FromMinutes(1);
 
     private readonly TimeProvider _time;
@@ -39,8 +39,8 @@ internal sealed class FirstStart
 
     public StartAt FindStart()
     {
-        // Uses the monotonic clock, and treats a first start in the future as over: a clock step must not make new
-        // files look old.
+        // Compute the time since the first start with the monotonic clock, so that a step of the wall clock cannot make
+        // new files look old. If the stored time is in the future, files are read from their beginning.
         var age = _ageAtCreation + UnixNanoseconds.Of(_time.GetElapsedTime(_createdAt));
         return _ageAtCreation >= 0 && age < UnixNanoseconds.Of(Starting)
             ? new StartAt(Offset: null, Now - age, IsStarting: true) : default;

@@ -16,7 +16,8 @@ internal sealed class DeletedFiles(
     string component, ISourcePositions positions, LogFileSystem fileSystem, TimeProvider time,
     Predicate<string> isTarget)
 {
-    /// <summary>Paths removed per commit. Lines wait for that commit, and this many rows take about 20 ms.</summary>
+    /// <summary>Maximum number of paths whose positions are removed before a pause. New lines wait for the spool commit
+    /// that removes them, which takes about 20 ms for this many rows.</summary>
     private const int PathsAtOnce = 5000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -27,25 +28,26 @@ internal sealed class DeletedFiles(
     private long? _countedAt;
     private int _left; // positions that remained after the last check
     private int _forgotten; // paths that the last check removed
-    private int _unreturned; // paths that were forgotten since memory was last returned
+    private int _unreturned; // paths removed since the last heap compaction
 
     public Action ReturnMemory { get; init; } = MemoryRelease.CompactHeap;
 
     public PositionLimit Limit { get; init; } = new(component, positions);
 
-    /// <summary>The latest check. It runs in the background, because a former target may be on a hung mount.</summary>
+    /// <summary>The latest search for the positions of missing files. It runs in the background, because a former
+    /// target may be on a hung mount.</summary>
     public Task Check { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Starts a check at the first call, and then once an hour, or sooner if the positions have grown by a
-    /// tenth of their limit.</summary>
+    /// <summary>Starts a background search for the positions of missing files: at the first call, and then once an
+    /// hour, or sooner if the number of positions has grown by a tenth of the limit.</summary>
     /// <param name="tailed">The paths that have a tail, including former targets.</param>
     public void Sweep(
         ICollection<(string Path, int Slot)> tailed, IEnumerable<GlobPattern> globs, CancellationToken cancel)
     {
         Limit.NoteFollowed(tailed.Count);
         if (!Check.IsCompleted) return;
-        // The check's list is garbage only now that it has ended. A busy node is never idle enough to release that
-        // memory by itself.
+        // After many paths were removed, compact the heap to free their memory, because a busy node is never idle
+        // enough to release it by itself. This must wait until the search has ended and dropped its list.
         _unreturned += _forgotten;
         if (_unreturned >= PathsAtOnce)
         {
@@ -85,7 +87,8 @@ internal sealed class DeletedFiles(
             if (!populated.TryGetValue(root, out var isMounted))
                 populated[root] = isMounted = TryList(root)?.Length > 0;
             Array.Sort(present, StringComparer.Ordinal);
-            // Keep the positions while any file name starts with the path, such as that of a rotated file.
+            // A path counts as missing only if no file name starts with it, so that positions are kept while a rotated
+            // file exists.
             missing.AddRange(folder
                 .Where(path => !FolderNames.Find(present, path.Key.Path).Any() && path.All(one => one.Held is null))
                 .Select(path => new MissingPath(path, isMounted, path.Max(GetModified))));
@@ -103,7 +106,7 @@ internal sealed class DeletedFiles(
             if (i % PathsAtOnce == PathsAtOnce - 1) await Task.Delay(Pause, time, cancel);
             var known = excess[i].Positions;
             var (path, slot) = known.Key;
-            // the path is in use again
+            // Keep the positions if the path has become a target again, or if they have changed since the search.
             if (isTarget(path) || known.Any(one => positions.Find(one.Source) != one)) continue;
             foreach (var position in known) positions.Forget(position.Source);
             _forgotten++;
@@ -134,7 +137,8 @@ internal sealed class DeletedFiles(
         }
     }
 
-    /// <param name="IsMounted">The fixed folder of its glob is readable and not empty.</param>
+    /// <param name="IsMounted">Whether the glob's folder before its first wildcard is readable and not empty. If not,
+    /// its disk may be unmounted.</param>
     private sealed record MissingPath(
         IGrouping<(string Path, int Slot), SourcePosition> Positions, bool IsMounted, long Modified);
 }

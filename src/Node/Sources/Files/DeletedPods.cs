@@ -11,7 +11,8 @@ internal sealed class DeletedPods(IComponentHost host, ISourcePositions position
 {
     private bool _isDowntimeChecked;
 
-    /// <summary>Whether a path that has lost its target should still be followed.</summary>
+    /// <summary>Whether a log that is no longer a target should still be tailed, because its pod is still
+    /// terminating.</summary>
     public bool MayStillWrite(string path)
     {
         var uid = KubeletLog.FindPodUid(path);

@@ -31,7 +31,8 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
     /// scan.</summary>
     public bool AwaitsTargets => Uptime < FirstScanDelayMax;
 
-    /// <summary>Files created from this time on are new in this run.</summary>
+    /// <summary>Files created at or after this time count as new. It is the start of this run, or 10 minutes ago if
+    /// that is later.</summary>
     public long ThisRun => UnixNanoseconds.Of(time.GetUtcNow() - (IsSettled ? DiscoveryDelayMax : Uptime));
 
     /// <summary>Like <see cref="ThisRun"/>, but files created during the preceding downtime count as new too.</summary>
@@ -44,14 +45,16 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
     public void Load()
     {
         var (stored, delay) = (positions.Find(_key)?.Offset, UnixNanoseconds.Of(DiscoveryDelayMax));
-        // After a crash, the positions show how long the last run went on.
+        // A crash leaves the stored time out of date. Estimate how long the last run lasted from the newest file
+        // modification time in its positions.
         var lastRead = positions.List(component).Max(position => ReadPart.Of(position)?.Place.Modified);
         if ((stored is { } since ? Math.Max(since, (lastRead ?? 0) - delay) : lastRead) is { } earlier)
             _earlierRuns = earlier > UnixNanoseconds.Of(time.GetUtcNow()) ? ThisRun - delay : earlier;
         if (stored != AllRuns) Store();
     }
 
-    /// <summary>Called at a stop. A short run may not have seen its targets, so it keeps the stored time.</summary>
+    /// <summary>Stores the time from which files count as new, when the component stops. A run of 10 minutes or less
+    /// may not have discovered all its targets, so it leaves the stored time unchanged.</summary>
     public void Save()
     {
         if (IsSettled) Store();

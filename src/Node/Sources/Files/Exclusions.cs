@@ -13,11 +13,12 @@ internal sealed class Exclusions(IReadOnlyList<IReadOnlyDictionary<string, strin
     public IEnumerable<GlobPattern> Find(string log) => _parsed.Value
         .Where(pair => pair.Glob.Matches(log) && !pair.Excluded.Matches(log)).Select(pair => pair.Excluded);
 
-    /// <summary>Whether a glob matches the path, and excludes it.</summary>
+    /// <summary>Whether some target's glob matches the path, and that target's exclusion matches it too.</summary>
     public bool Rejects(string path) =>
         _parsed.Value.Exists(pair => pair.Glob.Matches(path) && pair.Excluded.Matches(path));
 
-    /// <summary>Whether a glob matches the path, and does not exclude it. It parses all globs.</summary>
+    /// <summary>Whether some target's glob matches the path, and that target's exclusion does not. Each call parses the
+    /// globs again.</summary>
     public bool Selects(string path) => patterns.Any(pattern => GlobQuery.Of(pattern).Filter([path]).Files.Count > 0);
 
     private static List<(GlobPattern, GlobPattern)> Parse(IReadOnlyList<IReadOnlyDictionary<string, string>> patterns)
@@ -32,7 +33,7 @@ internal sealed class Exclusions(IReadOnlyList<IReadOnlyDictionary<string, strin
             }
             catch (GlobException)
             {
-                // The glob's scan reports the error, and finds no files.
+                // Skip an invalid glob here. Its scan reports the error, and finds no files.
             }
         }
 

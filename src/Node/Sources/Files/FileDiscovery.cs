@@ -25,8 +25,8 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     /// <summary>Returns a fault for each glob whose scan hangs. Thread-safe.</summary>
     public IReadOnlyList<Fault> FindFaults() => [.. _wanted.SelectMany(glob => glob.FindFaults())];
 
-    /// <summary>A glob that hangs keeps the files of its last scan. Until its first scan returns, a new glob keeps
-    /// the earlier targets that it matches.</summary>
+    /// <summary>Finds the files that the patterns match. If a glob's scan hangs, the result of its last scan is used.
+    /// Until the first scan of a new glob returns, the previous targets that match it are used.</summary>
     public async Task<FileMatches> ScanAsync(
         IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, TimeSpan ignoreOlderThan,
         LogFileSystem fileSystem, CancellationToken cancel)
@@ -48,7 +48,8 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
         if (_last is { } last && ReferenceEquals(last.Patterns, patterns))
         {
             matches.KeepUnlisted(last.Matches);
-            // Equal targets are reused, so that no scan leaves thousands of objects to the older generations.
+            // If the targets have not changed, keep the previous objects. Otherwise each scan would leave thousands of
+            // dead objects in the garbage collector's older generations.
             if (matches.HasSameTargets(last.Matches))
                 last.Matches.Targets.CopyTo(CollectionsMarshal.AsSpan(matches.Targets));
         }

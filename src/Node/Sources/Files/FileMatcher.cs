@@ -35,10 +35,10 @@ internal static class FileMatcher
 /// <summary>What the globs of one component match now.</summary>
 internal sealed class FileMatches
 {
-    /// <summary>In the order of the patterns, then by path.</summary>
+    /// <summary>One target for each matched file, in the order of the patterns, and then by path.</summary>
     public List<IReadOnlyDictionary<string, string>> Targets { get; } = [];
 
-    /// <summary>The first scan of a glob has not returned yet.</summary>
+    /// <summary>Whether some glob has no result yet, because its first scan has not returned.</summary>
     public bool IsIncomplete { get; set; }
 
     /// <summary>Whether it is acceptable that the globs find no readable file.</summary>
@@ -47,7 +47,8 @@ internal sealed class FileMatches
     /// <summary>Faults for invalid patterns and unreadable folders.</summary>
     public List<Fault> Faults { get; } = [];
 
-    /// <summary>The <see cref="Faults"/> that would be notes if their glob matched a file.</summary>
+    /// <summary>The <see cref="Faults"/> for unreadable folders that are problems only because their glob matched no
+    /// file. Otherwise they would be notes.</summary>
     public HashSet<Fault> Suspected { get; } = [];
 
     /// <summary>The valid patterns, with their labels.</summary>

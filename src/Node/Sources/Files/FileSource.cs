@@ -15,10 +15,10 @@ namespace Weir.Node.Sources.Files;
 /// restarts.</summary>
 public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IProgressSource
 {
-    // Each archive needs a 1 MiB window and a decoder while it is read.
+    // Maximum number of compressed files that are read concurrently. Each needs a 1 MiB window and a decoder.
     private const int ArchivesAtOnceMax = 4;
 
-    // Without file_match there are no scans. Finished tails are then removed at this interval.
+    // How often finished tails are removed if file_match is off, in which case no periodic scan does it.
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(10);
 
     private readonly ISourcePositions _positions;
@@ -43,7 +43,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private FileSourceOptions? _applied;
     private TailAssignment? _assigned;
     private VanishedFiles? _vanished;
-    private bool _lacksLegacy; // this process began without positions, and cannot see legacy_positions_file
+    // True if the source started without positions, and a private /tmp hides legacy_positions_file.
+    private bool _lacksLegacy;
     private LegacyPositions? _legacy;
 
     public FileSource(
@@ -232,8 +233,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var setting = Setting(options);
         var paths = missing.Select(one => one.Key.Path);
         var known = FileKeys.Group(_positions.List(Id), paths);
-        // A converted Promtail configuration sets this argument for every job. Otherwise, as in Alloy, a renamed
-        // component inherits no positions.
+        // Take over the positions of a renamed component only if legacy_positions_file is set, as it is for every job
+        // of a converted Promtail configuration. Otherwise, as in Alloy, a renamed component starts afresh.
         if (options.LegacyPositionsFile.Length > 0)
         {
             await _renamed.InheritAsync([.. missing.Select(one => one.Key).Where(key => !known.Contains(key))], cancel);
@@ -255,17 +256,18 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         // All tails claim their files before any starts, so that none opens a file that was renamed from another tail's
         // path.
         foreach (var (tail, positions) in added) tail.Recover(positions);
-        _shown = [.. _tails.Values]; // a file is listed before its first line arrives
+        _shown = [.. _tails.Values]; // publish the status before the tails send their first lines
         foreach (var (tail, _) in added) tail.Start();
     }
 
-    /// <summary>Starts tails that only finish the rotated files of a path, and passes on late writes.</summary>
+    /// <summary>Starts tails that only finish the remaining files of paths that are no longer targets. Also reopens
+    /// closed files that have been written to again.</summary>
     private void StartFormer(List<FormerTarget> former, FileSourceOptions options)
     {
         var written = _closed.Review();
         foreach (var file in written.Where(file => !_tails.ContainsKey(file.Path.Reader)))
         {
-            // A path that exists but is not a target was excluded on purpose.
+            // If the path still exists but is no longer a target, it was excluded on purpose, so ignore the new writes.
             if (FileSystem.TryStat(file.Path.Name, out _, out _)) file.Settle();
             else former.Add(new FormerTarget(file.Path.Reader, file.Path.Labels.Labels.ToArray()));
         }
@@ -337,7 +339,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     {
         var faults = _globHealth.Review(
             matches, options.Targets, PrivateTmp, options.FileMatch is { Enabled: true, IgnoreOlderThan.Ticks: 0 });
-        // Read first, so that a file that is denied meanwhile is not reported before it is classified.
+        // Take a snapshot of the tails' faults before FindSkipped decides which denied files are only notes. A file
+        // that is denied in between is then not reported as a problem by mistake.
         var remarks = _shown.Select(tail => (Tail: tail, tail.Fault)).Where(one => one.Fault is not null).ToList();
         if (remarks.Count > 0)
         {
@@ -346,7 +349,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 .Select(one => skipped.Contains(one.Tail) ? FileFaults.Skipped.Create(one.Tail.Path) : one.Fault!));
         }
 
-        // Only a warning: the host may have no such file, and waiting for it would leave all logs unread.
+        // A hidden positions file is only a warning. The host may have no such file, and waiting for it would leave all
+        // logs unread.
         if (_lacksLegacy) faults.Add(FileFaults.PositionsHidden.Create(options.LegacyPositionsFile));
         Host.Report(faults, Amount.Of(_tails.Count, "file"));
     }
@@ -364,7 +368,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var tails = _tails.Values.ToList();
         _tails.Clear();
         (_shown, _assigned) = ([], null);
-        _vanished = null; // deleted files are closed now, so the next tails have to account for them
+        // Stopping the tails closes their deleted files, so search for vanished files again with the next tails.
+        _vanished = null;
         foreach (var tail in tails) tail.Cancel();
         foreach (var tail in tails) await tail.DisposeAsync();
     }

@@ -36,7 +36,8 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
         List<Fault> faults = [.. hidden, .. matches.Faults];
         if (matches.Targets.Count > 0 || !expectsFiles || faults.Exists(fault => fault.Level > FaultLevel.Note))
             return faults;
-        // Only if nothing else matches: the link of a deleted pod is broken until the kubelet removes it.
+        // Report a broken link only if no file matches, because the link of a deleted pod stays broken until the
+        // kubelet removes it.
         if (matches.BrokenLink is { } link) faults.Add(FileFaults.BrokenLink.Create(link));
         else if (paths.Distinct().ToList() is [var first, .. var others])
         {
@@ -62,7 +63,8 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
             foreach (var tail in denied.Where(IsMatch))
                 (isUseful && !tail.HasHistory && !glob.Names(tail.Path) ? skipped : needed).Add(tail);
 
-            // The labels tell this glob's targets from other targets with the same path. Relabeling may add more.
+            // Whether a tail's target came from this glob: the path matches, and the tail has all of the glob's labels.
+            // It may have more, which relabeling added.
             bool IsMatch(FileTail tail) => glob.Matches(tail.Path) && !FileSource.GetLabels(tail.Path, labels, sets)
                 .Labels.ToArray().Except(tail.Labels.Labels.ToArray()).Any();
         }

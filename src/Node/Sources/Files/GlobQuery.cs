@@ -74,6 +74,7 @@ internal sealed record GlobResult
 
     public string? BrokenLink { get; init; }
 
-    /// <summary>The glob found nothing, so its files are probably in the folders that deny access.</summary>
+    /// <summary>Whether the glob has no <c>**</c> and found no file. Its files are then probably in a folder that
+    /// denies access, so such a folder is a problem and not a note.</summary>
     public bool NeedsAllFolders { get; init; }
 }

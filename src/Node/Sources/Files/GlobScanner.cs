@@ -10,13 +10,14 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
 {
     public const int ThreadsMax = 16;
 
-    /// <summary>Thread limit for globs that resemble a hung one. The other threads are reserved for globs that are
-    /// probably on another mount.</summary>
+    /// <summary>A glob whose path resembles that of a hung glob is scanned only while fewer than this many scans hang.
+    /// The remaining threads are reserved for globs that are probably on another mount.</summary>
     public const int SimilarThreadsMax = 8;
 
     public static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>Stalled scans that are still running, or whose pause after returning has not ended.</summary>
+    /// <summary>The globs that are left out of scans, because their last scan exceeded <see cref="StalledAfter"/>. A
+    /// glob stays here until that scan has returned and a pause has passed.</summary>
     private readonly Dictionary<WatchedGlob, Stall> _stalls = [];
 
     /// <summary>The number of globs that scans leave out because they hang or were slow.</summary>
@@ -26,7 +27,7 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
     public TimeSpan? NextRetry =>
         _stalls.Values.Where(stall => stall.Scan.IsCompleted).Min(stall => (TimeSpan?)GetRest(stall));
 
-    /// <summary>Completes when no thread uses the glob.</summary>
+    /// <summary>Returns a task that completes when the glob's stalled scan, if any, has returned.</summary>
     public Task GetScan(WatchedGlob glob) => _stalls.GetValueOrDefault(glob)?.Scan ?? Task.CompletedTask;
 
     /// <returns>The minimum pause before the next call.</returns>
@@ -47,7 +48,8 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
             cancel.ThrowIfCancellationRequested();
         }
 
-        // A stalled glob has its own pause.
+        // Sum the pauses that the scanned globs require. Stalled globs are left out, because each waits out its pause
+        // separately.
         var ticks = globs.Where(glob => !_stalls.ContainsKey(glob)).Sum(glob => glob.Pause.Ticks);
         return ScanPause.Limit(TimeSpan.FromTicks(ticks));
     }
@@ -85,7 +87,7 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
     {
         if (globs.Count == 0) return [];
         var current = 0;
-        // Further scans that hang must not starve the thread pool.
+        // Once a scan has stalled, use a dedicated thread, so that further hung scans cannot starve the thread pool.
         var options = Stalled > 0 ? TaskCreationOptions.LongRunning : TaskCreationOptions.None;
         var worker = Task.Factory.StartNew(ScanAll, CancellationToken.None, options, TaskScheduler.Default);
         while (!worker.IsCompleted)
@@ -93,7 +95,8 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
             var index = Volatile.Read(ref current);
             await worker.WaitAsync(StalledAfter, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (worker.IsCompleted || index == globs.Count) break;
-            // If the worker is still at the same glob, that becomes its last one.
+            // If the worker is still scanning the same glob, mark that glob as stalled, and make the worker stop after
+            // it.
             if (Interlocked.CompareExchange(ref current, globs.Count, index) != index) continue;
             _stalls.Add(globs[index], new Stall(globs[index], worker, time.GetTimestamp()));
             _ = worker.ContinueWith(_ => wake.Pulse(), TaskScheduler.Default);

@@ -12,10 +12,12 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 /// <param name="Problem">Why the probe failed, or null if it succeeded.</param>
 public sealed record ProbeStatus(string Target, string Module, string? Problem, DateTimeOffset At)
 {
-    /// <summary>The <c>target</c> label of findings. A copy with a masked target keeps it.</summary>
+    /// <summary>The value of the <c>target</c> label in findings about this probe. It is computed once from the
+    /// original target, so it stays the same in a copy whose <see cref="Target"/> has its secrets masked.</summary>
     internal string Label { get; } = new DisplayUrl(Target).Bare;
 
-    /// <summary>When the current run of consecutive failures began. Meaningful only if there is a problem.</summary>
+    /// <summary>The time of the first failure since the last successful probe. Meaningful only if <see cref="Problem"/>
+    /// is set.</summary>
     internal DateTimeOffset FailingSince { get; init; }
 
     /// <summary>The longest observed time between two probes, or zero after the first probe.</summary>
@@ -37,8 +39,8 @@ internal sealed class BlackboxProber(
 {
     public const string DefaultModule = "http_2xx";
 
-    /// <summary>Maximum number of statuses beyond those of the configured targets. Above it, all statuses are
-    /// cleared.</summary>
+    /// <summary>The limit on stored probe results, in addition to one for each configured target. When it is reached,
+    /// all stored results are cleared.</summary>
     private const int StatusesMax = 1000;
 
     private static readonly Family Success = Family.Gauge(

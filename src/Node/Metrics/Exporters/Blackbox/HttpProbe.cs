@@ -109,7 +109,8 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         return request;
     }
 
-    /// <summary>Sends the user and password of a URL. The credentials of the module take precedence.</summary>
+    /// <summary>Adds the user name and password from the target's URL as basic authentication. Credentials that the
+    /// module configures take precedence.</summary>
     private static void Authorize(HttpRequestMessage request, Uri target)
     {
         if (UserInfo.Of(target) is not { } user || request.Headers.NonValidated.Contains("Authorization")) return;

@@ -32,7 +32,8 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
             var started = probe.Now;
             using var socket = Open(address, out var isRaw);
             var echo = EchoFor(address);
-            await socket.ConnectAsync(new IPEndPoint(address, 0), cancel); // filters out other hosts
+            // a connected socket receives only the target's replies
+            await socket.ConnectAsync(new IPEndPoint(address, 0), cancel);
             setup = probe.SecondsSince(started);
             started = probe.Now;
             await socket.SendAsync(echo, cancel);
@@ -70,7 +71,8 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
         for (var i = 0; i < echo.Length; i += 2)
             sum += (uint)(echo[i] << 8) + (i + 1 < echo.Length ? echo[i + 1] : 0u);
         while (sum > ushort.MaxValue) sum = (sum & ushort.MaxValue) + (sum >> 16);
-        BinaryPrimitives.WriteUInt16BigEndian(echo.AsSpan(2), (ushort)~sum); // for IPv6, the kernel computes it
+        // the checksum; for IPv6, the kernel sets it
+        BinaryPrimitives.WriteUInt16BigEndian(echo.AsSpan(2), (ushort)~sum);
         return echo;
     }
 
@@ -78,7 +80,9 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
     {
         var buffer = new byte[ushort.MaxValue];
         var hasHeader = isRaw && socket.AddressFamily == AddressFamily.InterNetwork;
-        var compared = isRaw ? 4..8 : 6..8; // on a datagram socket, the kernel replaces the identifier
+        // Match replies by identifier (bytes 4-5) and sequence number (6-7). On a datagram socket, the kernel replaces
+        // the identifier, so only the sequence number is compared.
+        var compared = isRaw ? 4..8 : 6..8;
         while (true)
         {
             var length = await socket.ReceiveAsync(buffer, cancel);

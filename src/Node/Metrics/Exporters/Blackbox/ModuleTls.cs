@@ -12,7 +12,7 @@ internal sealed class ModuleTls(TlsOptions options)
 {
     private static readonly TlsOptions Defaults = new();
 
-    // An entry lives as long as its module.
+    // The certificate cache of each module's TLS options. The keys are weak, so an entry is collected with its module.
     private static readonly ConditionalWeakTable<TlsOptions, ModuleTls> Modules = [];
 
     private readonly Lock _gate = new();

@@ -103,6 +103,7 @@ internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
         }
     }
 
-    /// <summary>Computes FNV-1a of the address in its 16-byte form, as Go stores it.</summary>
+    /// <summary>Computes the 32-bit FNV-1a hash of an IP address in its 16-byte form, which is how Go stores
+    /// addresses.</summary>
     private static uint HashOf(IPAddress address) => Fnv1a.Add32(Fnv1a.Start32, address.MapToIPv6().GetAddressBytes());
 }

@@ -7,7 +7,8 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 
 /// <summary>Opens a connection for each request of one HTTP probe, as blackbox_exporter does, and times its phases.
 /// </summary>
-/// <param name="chosen">The address of the target that is probed; null if a proxy looks it up.</param>
+/// <param name="chosen">The IP address at which the target is probed, or null if name resolution is left to a
+/// proxy.</param>
 internal sealed class ProbeConnections(
     HttpProbeOptions options, Probe probe, Uri url, IPAddress? chosen, TlsFacts facts) : HttpMessageHandler, IConnector
 {
@@ -37,7 +38,8 @@ internal sealed class ProbeConnections(
         };
     }
 
-    /// <summary>The target is probed at one address. A proxy or a redirect's server may use any of its own.</summary>
+    /// <summary>Returns the addresses to connect to. For the probe's target, this is the one address that was already
+    /// chosen. Other hosts, such as a proxy or a redirect's destination, are resolved through DNS.</summary>
     public async Task<IPAddress[]> ResolveAsync(DnsEndPoint target, CancellationToken cancel)
     {
         if (chosen is not null && IsTarget(target.Host, target.Port)) return [chosen];
@@ -66,12 +68,13 @@ internal sealed class ProbeConnections(
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         if (_targetName.Length == 0) _targetName = Transport.GetDefaultName(request);
-        // As in blackbox_exporter, server_name also applies after a redirect from port 80 to port 443 of an address.
+        // Decide whether the request uses the target's TLS server name. As in blackbox_exporter, it also does after a
+        // redirect from http to https on the same IP address.
         var next = request.RequestUri!;
         var keepsName = IsTarget(next.IdnHost, next.Port)
             || (next.Authority == url.Authority && url.HostNameType != UriHostNameType.Dns);
         new ConnectionAttempt { ServerName = keepsName ? _targetName : "" }.AttachTo(request);
-        // The response's body can still be read after this is disposed.
+        // Disposing the transport on return is safe: the caller can still read the response body.
         using var transport = new HttpMessageInvoker(new Transport(options.Client.Proxy, _tls, this));
         _phaseStart = probe.Now;
         var response = await transport.SendAsync(request, cancel);

@@ -5,7 +5,8 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 /// <summary>One request of an HTTP probe. Redirects change it by the rules of Go's client.</summary>
 internal sealed record ProbeHop(Uri Url, HttpMethod Method, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>Whether the module's <c>Host</c> header is sent. It survives only relative redirects.</summary>
+    /// <summary>Whether the <c>Host</c> header that the module configures is sent. False after a redirect to an
+    /// absolute URL.</summary>
     public bool KeepsHost { get; init; } = true;
 
     /// <returns>Null if the response is not a redirect that can be followed.</returns>

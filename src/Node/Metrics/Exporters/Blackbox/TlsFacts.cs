@@ -43,7 +43,8 @@ internal sealed class TlsFacts : IHandshakeObserver
 
     public void AddTo(Probe probe)
     {
-        // Record the expiry even without a completed handshake, because an expired certificate fails it.
+        // Record the certificate's expiry even if the handshake did not complete, because an expired certificate makes
+        // the handshake fail.
         if (_earliest != default) probe.ExpiresAt = new DateTimeOffset(_earliest.ToUniversalTime());
         if (_earliest != default) probe.Lifetime = _lifetime;
         if (!IsKnown) return;

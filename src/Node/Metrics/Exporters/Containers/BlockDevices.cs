@@ -39,7 +39,7 @@ internal sealed class BlockDevices
     /// <param name="numbers">The major and minor numbers, such as <c>8:0</c>.</param>
     public BlockDevice? Find(string numbers) => _devices.GetValueOrDefault(numbers);
 
-    /// <param name="name">Such as <c>/dev/sda1</c>.</param>
+    /// <param name="name">The device's path, such as <c>/dev/sda1</c>.</param>
     public BlockDevice? FindByName(string name) => _devices.Values.FirstOrDefault(device => device.Name == name);
 
     /// <returns>The device's name, or the numbers themselves if the device is not listed.</returns>

@@ -112,7 +112,7 @@ internal sealed record CgroupLimits
     /// <summary>The period of the CPU quota, in microseconds.</summary>
     public long CpuPeriod { get; init; }
 
-    /// <summary>Microseconds of CPU time in a period.</summary>
+    /// <summary>The CPU time that the cgroup may use in each <see cref="CpuPeriod"/>, in microseconds.</summary>
     public long CpuQuota { get; init; }
 
     /// <summary>The cgroup's relative CPU weight. The default is 1024.</summary>

@@ -12,7 +12,8 @@ internal abstract class Cgroups
     protected const double Million = 1e6;
     protected const double Billion = 1e9;
 
-    // Larger values mean "no limit", which the kernel writes as the largest number rounded to pages.
+    // Limits of this size or more mean "no limit". Cgroup v1 reports that as the largest 64-bit integer, rounded down
+    // to a whole page.
     private const long LimitMax = 1L << 62;
 
     private static readonly EnumerationOptions Folders = new()

@@ -57,7 +57,8 @@ internal sealed class CgroupsV2(string mounted) : Cgroups
         };
     }
 
-    // The inverse of how container engines convert shares of 2 to 262144 into weights of 1 to 10000.
+    // Converts a cgroup v2 CPU weight (1 to 10000) back to v1 CPU shares (2 to 262144). This inverts the formula that
+    // container engines use.
     private static long ToShares(long weight) => weight == 0 ? 0 : 2 + (weight - 1) * 262142 / 9999;
 
     private void ReadMemory(KernelFolder folder, CgroupUsage usage)

@@ -10,7 +10,8 @@ namespace Weir.Node.Metrics.Exporters.Containers;
 /// names.</summary>
 internal sealed class ContainerExporter : IMetricsExporter
 {
-    // A scrape must finish within its timeout, usually 10 s, even if the engine hangs.
+    // The timeout for listing containers. A scrape must finish within its own timeout, usually 10 s, even if the Docker
+    // engine hangs.
     private static readonly TimeSpan EngineTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ContainerExporterOptions _options;
@@ -51,7 +52,7 @@ internal sealed class ContainerExporter : IMetricsExporter
     {
         var containers = await ListAsync(cancel);
         _families.Clear(); // a failed scrape may have left samples
-        // A host without an engine is not an error. Only an engine that stops responding is.
+        // Report a scrape error only if a Docker engine responded earlier and now fails. A host without Docker is fine.
         var isLost = _trouble is not null && _engine.Info.ServerVersion.Length > 0;
         _families.Add(ScrapeError, isLost ? 1 : 0);
         _machine.Add(_families, _engine.Info.ServerVersion, BuildInfo.Version);
@@ -62,7 +63,8 @@ internal sealed class ContainerExporter : IMetricsExporter
         foreach (var path in _cgroups.List())
         {
             var id = ContainerIds.FindOwner(path);
-            // The containers of an engine that itself runs in a container are part of that container.
+            // A nested container (Docker in Docker) is unknown to the host's engine, so treat its cgroup as an ordinary
+            // one.
             if (id.Length > 0 && !containers.ContainsKey(id) && ContainerIds.IsNested(path)) id = "";
             if (!IsCounted(path, id)) continue;
             if (_cgroups.Read(path, _kinds) is not { } usage) continue;
@@ -81,7 +83,7 @@ internal sealed class ContainerExporter : IMetricsExporter
         if (isRoot)
         {
             _machine.Complete(usage);
-            // For the root cgroup, the host's device statistics are more complete.
+            // Discard the root cgroup's I/O counters, and report the host's more complete device statistics instead.
             usage.Devices.Clear();
             _filesystems.AddHost(labels);
             _processes.AddNetwork(labels, id: 1);
@@ -133,7 +135,8 @@ internal sealed class ContainerExporter : IMetricsExporter
             ? BeginsWithAny(path, _options.AllowedCgroups) : !_options.DockerOnly;
     }
 
-    // [""] is how cAdvisor and Alloy write an empty list. As a prefix it would show every secret of the environment.
+    // Empty prefixes are ignored, because cAdvisor and Alloy write an empty list as [""]. An empty prefix would match
+    // every environment variable, and expose secrets as labels.
     private static bool BeginsWithAny(string text, IReadOnlyList<string> prefixes) =>
         prefixes.Any(prefix => prefix.Length > 0 && text.StartsWith(prefix, StringComparison.Ordinal));
 
@@ -171,7 +174,7 @@ internal sealed class ContainerExporter : IMetricsExporter
         if (_trouble is not null) yield return ExporterFaults.EngineUnavailable.Create().With("error", _trouble);
         if (_processes.IsDenied) yield return DeniedAccess.ToProcesses();
         if (_filesystems.DeniedPath is not { } path) yield break;
-        // Only a note, because the configuration does not ask for this mount point by name.
+        // An unreadable mount point is reported only as a note, because the configuration does not name it explicitly.
         yield return DeniedAccess.ToFiles("disk").With("path", path) with { Level = FaultLevel.Note };
     }
 }

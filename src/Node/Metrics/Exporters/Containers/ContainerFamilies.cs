@@ -2,7 +2,7 @@ using static Weir.Node.Metrics.Exporters.Family;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>The metrics of cAdvisor that are written, with its names and types.</summary>
+/// <summary>The cAdvisor metrics that Weir exports, with cAdvisor's names and types.</summary>
 internal static class ContainerFamilies
 {
     public static readonly Family ScrapeError = Gauge(

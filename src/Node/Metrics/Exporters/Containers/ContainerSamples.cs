@@ -74,7 +74,7 @@ internal sealed class ContainerSamples(FamilyPage page, Kinds kinds, Func<string
         page.Add(StolenPages, usage.StolenPages, labels.With());
         page.Add(FileRefaults, usage.FileRefaults, labels.With());
         page.Add(AnonymousRefaults, usage.AnonymousRefaults, labels.With());
-        // cAdvisor writes the same number for both scopes, too.
+        // Report the same page fault counts for both values of the scope label, as cAdvisor does.
         foreach (var scope in new[] { "container", "hierarchy" })
         {
             page.Add(Faults, usage.Faults, labels.With(("failure_type", "pgfault"), ("scope", scope)));

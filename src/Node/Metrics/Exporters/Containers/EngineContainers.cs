@@ -18,8 +18,8 @@ internal sealed record EngineContainer(ContainerListResponse Summary, ContainerD
             || Summary.Status.Contains("(health: starting)", StringComparison.Ordinal) ? 0
         : -1;
 
-    /// <summary>The image name that the container was started with. The summary has a digest instead once the tag
-    /// points to a newer image.</summary>
+    /// <summary>The image name that the container was started with. It is taken from the inspect result, because
+    /// Docker's container list shows a digest instead once the tag has moved to a newer image.</summary>
     public string Image => Details.Config?.Image is { Length: > 0 } name ? name : Summary.Image;
 
     /// <summary>Whether the container has its own network. A shared network would otherwise be counted twice.</summary>
@@ -63,7 +63,7 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
         return _known = running;
     }
 
-    // A restarted container has a different main process.
+    // Checks that the cached PID still belongs to the container. After a restart, the container has a new main process.
     private bool IsRunning(EngineContainer container) =>
         KernelFolder.TryOpen($"{proc}/{container.Pid}", out var process)
         && IsOf(process, container.Summary.ID);

@@ -35,7 +35,8 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
     private readonly List<MountedDevice> _mounts = [];
     private byte[] _text = new byte[16 * 1024];
 
-    /// <summary>A mount point whose sizes were omitted from this page for lack of a permission.</summary>
+    /// <summary>A mount point whose sizes were omitted from the current scrape for lack of permission, or null if there
+    /// is none.</summary>
     public string? DeniedPath { get; private set; }
 
     /// <summary>Reads the mount table. Called once per scrape.</summary>
@@ -55,7 +56,8 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
         }
     }
 
-    /// <summary>Writes each file system once, however often it is mounted.</summary>
+    /// <summary>Writes the metrics of the host's file systems, once for each device even if it is mounted several
+    /// times.</summary>
     public void AddHost(SampleLabels labels)
     {
         var devices = _mounts.Select(mount => mount.Device).OfType<BlockDevice>();
@@ -89,14 +91,16 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
         var source = Encoding.UTF8.GetString(afterSeparator.Next());
         if (!source.StartsWith("/dev/", StringComparison.Ordinal)) return new MountedDevice(null, point);
 
-        // btrfs gives its mounts numbers of their own, so only the source names the device.
+        // Find the device by its major and minor numbers, or else by the mount source. Btrfs mounts have virtual
+        // numbers.
         return new MountedDevice(devices.Find(numbers) ?? devices.FindByName(source), point);
     }
 
     private static bool Contains(string point, string folder) =>
         (folder + "/").StartsWith(point.TrimEnd('/') + "/", StringComparison.Ordinal);
 
-    /// <summary>Uses the first of the device's mount points that can be opened.</summary>
+    /// <summary>Reads the size and free space of a device's file system, through the first of its mount points that can
+    /// be opened. Returns null on failure.</summary>
     private FileSystemCapacity? ReadCapacity(BlockDevice device)
     {
         string? denied = null;

@@ -9,10 +9,11 @@ namespace Weir.Node.Metrics.Exporters.Containers;
 /// <param name="open">Connects to the engine.</param>
 internal sealed class LayerSizes(Func<DockerEngine> open, TimeProvider time)
 {
-    /// <summary>The minimum time between two requests.</summary>
+    /// <summary>The minimum time between two requests to the Docker engine for the layer sizes.</summary>
     public static readonly TimeSpan PeriodMin = TimeSpan.FromMinutes(1);
 
-    // The pause is ten times the last request's duration, so the engine spends at most a tenth of its time on this.
+    // The pause after a request for the sizes is at least this many times the request's duration, so that the Docker
+    // engine spends less than a tenth of its time on these requests.
     private const int PauseFactor = 10;
 
     private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(1);

@@ -4,7 +4,7 @@ using static Weir.Node.Metrics.Exporters.Family;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
 
-/// <summary>The host itself: <c>machine_*</c> and <c>cadvisor_version_info</c>.</summary>
+/// <summary>Writes the metrics that describe the host: <c>machine_*</c> and <c>cadvisor_version_info</c>.</summary>
 internal sealed class Machine
 {
     private const int Kilobyte = 1024;
@@ -92,7 +92,7 @@ internal sealed class Machine
             else if (line.StartsWith("core id"u8)) cores.Add((socket, value));
         }
 
-        // Not every machine lists its cores and sockets.
+        // On some machines, /proc/cpuinfo lists no core or socket ids. Assume one core per logical CPU and one socket.
         page.Add(Cores, logical, _labels);
         page.Add(PhysicalCores, cores.Count > 0 ? cores.Count : logical, _labels);
         page.Add(Sockets, Math.Max(sockets.Count, 1), _labels);

@@ -10,7 +10,7 @@ namespace Weir.Node.Metrics.Exporters.Containers;
 /// <param name="proc">The path of the host's <c>/proc</c>.</param>
 internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
 {
-    // In the order of the kernel's state numbers, starting at 1.
+    // The names of the TCP states, in the order of the kernel's state numbers, which start at 1.
     private static readonly string[] ConnectionStates =
     [
         "established", "synsent", "synrecv", "finwait1", "finwait2", "timewait", "close", "closewait", "lastack",
@@ -126,7 +126,8 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
             page.Add(family, counts[i], labels.With(("tcp_state", ConnectionStates[i])));
     }
 
-    // The format is as for TCP. The fifth field has both queue sizes in hexadecimal, and the last has the drops.
+    // Parses /proc/PID/net/udp or udp6, which has a line for each socket. The fifth field has the send and receive
+    // queue sizes in hexadecimal, and the last field is the number of dropped datagrams.
     private void AddDatagrams(SampleLabels labels, Family family, KernelFolder process, ReadOnlySpan<byte> file)
     {
         if (!process.TryRead(file, ref _text, out var text)) return;

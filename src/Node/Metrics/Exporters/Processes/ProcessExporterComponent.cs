@@ -22,7 +22,7 @@ internal sealed class ProcessExporterComponent(IComponentHost host, ExporterPage
         {
             lock (_reporting)
             {
-                if (_tracker != tracker) return; // a scrape that began before a reload
+                if (_tracker != tracker) return; // ignore a scrape that began before a reload
                 _faults = FindFaults(options, tracker);
                 Report();
             }

@@ -27,10 +27,10 @@ internal sealed class ProcessIdentity(
 
     public bool HasCommandLine => CommandLine.Length > 0;
 
-    /// <summary>The first argument; <see cref="Comm"/> where there is none.</summary>
+    /// <summary>The first word of the command line, or <see cref="Comm"/> if the command line is empty.</summary>
     public string ExeFull { get; } = FirstOf(arguments) ?? comm;
 
-    /// <summary>The last part of <see cref="ExeFull"/>, taken as a path.</summary>
+    /// <summary>The file name in <see cref="ExeFull"/>, without its directory.</summary>
     public string ExeBase
     {
         get

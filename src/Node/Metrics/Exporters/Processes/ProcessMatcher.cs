@@ -33,7 +33,7 @@ internal sealed class ProcessMatcher
         && (_options.CommandLine ?? []).All(pattern => pattern.Trim('^', '$', '(', ')') is "" or "." or ".+" or ".*");
 
     /// <param name="process">The process to match. This method fills its <see cref="ProcessIdentity.Matches"/>.</param>
-    /// <param name="group">The name that the process' group gets.</param>
+    /// <param name="group">The name of the process's group, if the process matches.</param>
     public bool TryName(ProcessIdentity process, TemplateSurroundings surroundings, out string group)
     {
         group = "";

@@ -10,11 +10,13 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
 {
     private const int Kilobyte = 1024;
 
-    /// <summary>A process's PSS is read again once 1/20 of its resident memory has changed. The kernel walks all its
-    /// pages for that, which is half the cost of a busy host's exporters.</summary>
+    /// <summary>A process's proportional set size (PSS) is read again once 1/20 of its resident memory has changed. It
+    /// is not read in every scan, because the kernel must walk all of the process's pages, which would be half the cost
+    /// of the exporters on a busy host.</summary>
     private const int SharesPart = 20;
 
-    /// <summary>PSS is also read once in this many scans, because sharing by other processes changes it too.</summary>
+    /// <summary>A process's proportional set size (PSS) is also read once in this many scans, because it changes when
+    /// other processes map or unmap shared pages.</summary>
     private const int SharesEach = 20;
 
     private readonly byte[] _entries = new byte[32 * 1024];
@@ -193,7 +195,8 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         var hasRun = false;
         using (tasks)
         {
-            // If the process had only one thread so far, its counts are the baseline of its main thread.
+            // If the process was single-threaded at the last scan, its previous counters are the baseline for its main
+            // thread.
             ResourceCounts? main = process.Threads is null && process.SeenIn > 0 ? process.Counts : null;
             process.Threads ??= [];
             foreach (var name in tasks.ReadNames(_threads))

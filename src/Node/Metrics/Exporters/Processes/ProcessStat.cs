@@ -12,7 +12,8 @@ internal readonly record struct ProcessStat
 
     public int Parent { get; private init; }
 
-    /// <summary>CPU time and page faults; the rest is in other files.</summary>
+    /// <summary>The CPU time and page fault counters. The other counters are 0, because <c>stat</c> does not contain
+    /// them.</summary>
     public ResourceCounts Counts { get; private init; }
 
     public long ThreadCount { get; private init; }

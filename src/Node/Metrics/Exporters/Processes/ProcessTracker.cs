@@ -18,8 +18,8 @@ internal sealed class ProcessTracker
     private readonly SortedDictionary<string, ProcessGroup> _groups = new(StringComparer.Ordinal);
     private int _scan;
 
-    // The time of the last scan, in ticks since boot. A new process that started before it was missed, or predates this
-    // tracker, so its earlier usage is not counted.
+    // The time of the last scan, in clock ticks since boot. If a newly seen process started before this time, only its
+    // usage from now on is counted. The initial value applies this to all processes in the first scan.
     private long _lastScanTicks = long.MaxValue;
 
     /// <exception cref="ComponentException">A matcher is invalid.</exception>

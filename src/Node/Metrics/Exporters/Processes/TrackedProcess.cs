@@ -47,11 +47,12 @@ internal class TrackedTask(int id, long startTicks)
     /// <summary>The increase in usage since the previous scan.</summary>
     public ResourceCounts Growth;
 
-    /// <summary>Records the outcome of the read that has just been made.</summary>
+    /// <summary>Updates <see cref="Denied"/> after an attempt to read the given values. Call it directly after the
+    /// read, because it checks the last errno.</summary>
     /// <returns><paramref name="isRead"/>.</returns>
     public bool NoteRead(PrivateValues values, bool isRead)
     {
-        // The files of a process that has exited belong to root, whoever ran it.
+        // A zombie's files in /proc belong to root, whoever ran it, so a failed read does not count as denied.
         Denied = !isRead && AccessErrors.WasDenied && State != 'Z' ? Denied | values : Denied & ~values;
         return isRead;
     }

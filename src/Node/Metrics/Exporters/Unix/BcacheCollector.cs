@@ -135,8 +135,8 @@ internal sealed class BcacheCollector(HostPaths host, BcacheOptions options) : I
         }
     }
 
-    /// <summary>Parses a size such as <c>1.1M</c>. The digits after the point count units of 100/1024, so .10 is more
-    /// than .9.</summary>
+    /// <summary>Parses a bcache size such as <c>1.1M</c> into bytes. The digits after the point are not a decimal
+    /// fraction: they count steps of 100/1024 of the unit, so <c>1.10M</c> is more than <c>1.9M</c>.</summary>
     private static double Parse(ReadOnlySpan<byte> text)
     {
         var unit = text.IsEmpty ? -1 : "kMGTPEZY"u8.IndexOf(text[^1]);

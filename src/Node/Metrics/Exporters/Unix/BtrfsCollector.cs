@@ -103,7 +103,8 @@ internal sealed class BtrfsCollector(HostPaths host) : ICollector
         }
     }
 
-    /// <summary>Returns the bytes used on devices for each byte of data.</summary>
+    /// <summary>Returns how many bytes of disk space a RAID layout uses to store one byte of data, or 0 for an unknown
+    /// layout.</summary>
     private static double RatioOf(string layout, double devices) => layout switch
     {
         "single" or "raid0" => 1,

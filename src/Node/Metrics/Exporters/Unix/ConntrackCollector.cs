@@ -5,7 +5,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>Collects the size and statistics of the netfilter connection tracking table.</summary>
 internal sealed class ConntrackCollector(HostPaths host) : ICollector
 {
-    private const int ColumnsMax = 32; // 17 in Linux 6
+    private const int ColumnsMax = 32; // the stat/nf_conntrack file has 17 columns in Linux 6
 
     private static readonly Family Entries = Family.Gauge(
         "node_nf_conntrack_entries", "Number of currently allocated flow entries for connection tracking.");

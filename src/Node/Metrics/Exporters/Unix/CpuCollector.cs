@@ -6,7 +6,8 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 internal sealed class CpuCollector(HostPaths host, CpuOptions options) : ICollector
 {
     private const double TicksASecond = 100; // USER_HZ, the same on every Linux that runs .NET
-    // Seconds. If the idle time falls by this much, the CPU was offline, and its counters are reset.
+    // If a CPU's idle time falls by at least this many seconds, the CPU is assumed to have been offline, and its
+    // counters are reset.
     private const double JumpMax = 3;
     private const int Idle = 3;
     private const int GuestUser = 8;

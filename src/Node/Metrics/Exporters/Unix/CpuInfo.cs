@@ -46,7 +46,7 @@ internal sealed class CpuInfo
         {
             var isEnd = line.Rest.IsEmpty;
             if (!isEnd) hasFields |= Take(ref line, isFirst, files, page);
-            // An empty line ends a CPU.
+            // In /proc/cpuinfo, each CPU's section ends with an empty line or the end of the file.
             if (!hasFields || !(isEnd || lines.Rest.IsEmpty)) continue;
             page.Add(Info, 1, _values);
             foreach (ref var value in _values.AsSpan()) value.Value = "";

@@ -27,7 +27,8 @@ internal sealed class DiskProperties(HostPaths host)
     public void Collect(string device, int major, int minor, HostFiles files, FamilyPage page)
     {
         Read(major, minor, files);
-        var serial = Find("SCSI_IDENT_SERIAL", "ID_SERIAL_SHORT", "ID_SERIAL"); // as printed on the disk, if known
+        // Prefer the serial number that is printed on the disk.
+        var serial = Find("SCSI_IDENT_SERIAL", "ID_SERIAL_SHORT", "ID_SERIAL");
         files.TryReadText($"{host.Sys}/block/{device}/queue/rotational", out var rotational);
         page.Add(Info, 1,
             ("device", device), ("major", major.ToString(CultureInfo.InvariantCulture)),

@@ -7,9 +7,9 @@ internal sealed class DiskstatsCollector(HostPaths host, DiskOptions options) : 
 {
     private const double Sector = 512; // bytes, whatever the disk's own sectors are
     private const double Millisecond = 0.001;
-    private const int ValuesMin = 11; // Linux 4.18 added discards, 5.5 flushes
+    private const int ValuesMin = 11; // the fields that every kernel has; Linux 4.18 added discards, 5.5 flushes
 
-    // Columns of the file in their order.
+    // The metric and unit factor for each counter column of /proc/diskstats, in order.
     private static readonly (Family Family, double Scale)[] Columns =
     [
         (Create("reads_completed_total", "The total number of reads completed successfully."), 1),

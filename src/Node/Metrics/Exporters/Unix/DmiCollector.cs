@@ -20,7 +20,7 @@ internal sealed class DmiCollector(HostPaths host) : ICollector
         "system_vendor",
     ];
 
-    // Cached, because the values cannot change until the host reboots.
+    // The DMI values, as labels. They are read once, because they cannot change until the host reboots.
     private (string Name, string Value)[]? _labels;
 
     public bool Collect(HostFiles files, FamilyPage page)

@@ -40,7 +40,8 @@ internal sealed class HwmonCollector(HostPaths host, HwmonOptions options) : ICo
         foreach (var file in HostFiles.List(folder))
         {
             if (!_values.TryGetValue(file, out var value)) _values[file] = value = SensorValue.Parse(file);
-            // Some drivers have a file in both folders.
+            // Skip files that are not sensors, and duplicates: some drivers have a file in both the hwmon and the
+            // device folder.
             if (value is null || !_shown.Add(file)) continue;
             if (value.IsLabel)
             {

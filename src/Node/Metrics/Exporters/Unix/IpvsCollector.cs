@@ -8,7 +8,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>Collects IPVS load balancer statistics from <c>/proc/net/ip_vs</c> and <c>ip_vs_stats</c>.</summary>
 internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : ICollector
 {
-    // Columns of the third line of the statistics.
+    // The metric for each column of the third line of ip_vs_stats, in order.
     private static readonly Family[] Totals =
     [
         Family.Counter("node_ipvs_connections_total", "The total number of connections made."),
@@ -27,7 +27,7 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
     private static readonly Family Inactive = Family.Gauge(
         "node_ipvs_backend_connections_inactive", "The current inactive connections by local and remote address.");
 
-    // The labels in node_exporter's order, regardless of their order in the option.
+    // The backend labels to export, in node_exporter's order, regardless of their order in backend_labels.
     private readonly string[] _labels = options.BackendLabels.Count == 0
         ? IpvsOptions.Labels : [.. IpvsOptions.Labels.Intersect(options.BackendLabels)];
     private readonly Dictionary<string, Backend> _backends = new(StringComparer.Ordinal);

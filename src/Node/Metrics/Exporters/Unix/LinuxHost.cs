@@ -6,7 +6,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>Wraps the system calls for host data that has no file in <c>/proc</c> or <c>/sys</c>.</summary>
 internal static partial class LinuxHost
 {
-    private const int NameBytes = 65; // of each field of utsname
+    private const int NameBytes = 65; // the size of each field of struct utsname
     private const int Names = 6;
     private const int NotPermitted = 1; // EPERM
 

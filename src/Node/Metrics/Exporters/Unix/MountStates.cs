@@ -23,7 +23,7 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
         for (var next = 0; next < paths.Count;)
         {
             var turn = new Turn(paths, next, time);
-            // Use a dedicated thread, so that a dead server cannot block the thread pool.
+            // Query the mounts on a dedicated thread, so that an unresponsive NFS server cannot block the thread pool.
             var work = Task.Factory.StartNew(
                 () => Run(turn), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             next = await WaitAsync(turn, work, cancel);

@@ -7,7 +7,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <param name="create">Creates a field's family, or returns null if the field is not exported.</param>
 internal sealed class NamedFamilies(Func<string, Family?> create)
 {
-    private const int FieldsMax = 4096; // TcpExt alone has 150
+    private const int FieldsMax = 4096; // the TcpExt section of /proc/net/netstat alone has 150 fields
     private const int FieldBytesMax = 256;
 
     private readonly ByteCache<Family?> _known = new(FieldsMax, FieldBytesMax);

@@ -44,7 +44,7 @@ internal sealed class NetclassCollector(HostPaths host, NetclassOptions options)
         foreach (var device in devices)
         {
             var folder = $"{host.Sys}/class/net/{device}";
-            // This also skips the file bonding_masters, which is not a device.
+            // Requiring an operstate file also skips the entry bonding_masters, which is not a device.
             if (!_filter.Takes(device) || !files.TryReadText($"{folder}/operstate", out var state)) continue;
             page.Add(Up, state == "up" ? 1 : 0, ("device", device));
             var isUp = files.TryReadNumber($"{folder}/flags", out var flags) && ((int)flags & AdministrativelyUp) != 0;

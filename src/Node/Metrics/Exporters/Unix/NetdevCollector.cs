@@ -8,7 +8,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>What network devices sent and received, from <c>/proc/net/dev</c>.</summary>
 internal sealed class NetdevCollector(HostPaths host, NetdevOptions options) : ICollector
 {
-    // Columns of the file in their order.
+    // The metric for each counter column of /proc/net/dev, in order.
     private static readonly Family[] Columns =
     [
         .. new[]

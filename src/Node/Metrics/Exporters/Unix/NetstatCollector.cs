@@ -25,7 +25,7 @@ internal sealed class NetstatCollector : ICollector
         AddPairs(lines, page);
         isThere &= files.TryReadLines($"{_host.Net}/snmp", out lines);
         AddPairs(lines, page);
-        // Absent where IPv6 is switched off.
+        // The snmp6 file is missing if IPv6 is disabled.
         if (files.TryReadLines($"{_host.Net}/snmp6", out lines)) AddVersion6(lines, page);
         return isThere;
     }
@@ -33,7 +33,8 @@ internal sealed class NetstatCollector : ICollector
     private static Family Create(string field) => Family.Untyped(
         $"node_netstat_{field}", $"Statistic {field.Replace("_", "", StringComparison.Ordinal)}.");
 
-    /// <summary>Lines come in pairs: names, then values, both with the protocol in front.</summary>
+    /// <summary>Parses <c>netstat</c> or <c>snmp</c>. Each protocol has a line of field names followed by a line of
+    /// values, and both start with the protocol's name.</summary>
     private void AddPairs(TextFields lines, FamilyPage page)
     {
         while (lines.TryTakeLine(out var names))

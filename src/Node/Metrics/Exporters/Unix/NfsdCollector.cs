@@ -14,7 +14,8 @@ internal sealed class NfsdCollector(HostPaths host) : ICollector
     private static readonly Family Errors = Create(
         "rpc_errors_total", "Total number of NFSd RPC errors by error type.");
 
-    // The leading columns of each line. A null family marks a column that is not exported.
+    // The metrics for the leading columns of each line of /proc/net/rpc/nfsd, by the line's first word. A null family
+    // marks a column that is not exported.
     private static readonly Dictionary<string, (Family? Family, string Label, string Value)[]> Lines =
         new(StringComparer.Ordinal)
         {

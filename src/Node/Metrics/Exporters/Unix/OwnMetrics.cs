@@ -31,7 +31,7 @@ internal static class OwnMetrics
     public static void Collect(HostFiles files, FamilyPage page)
     {
         if (!files.TryReadLines($"/proc/self/stat", out var stat)) return;
-        stat.TakeUntil((byte)')'); // the name may contain spaces
+        stat.TakeUntil((byte)')'); // skip past the process name, which may contain spaces
         stat.Skip(11);
         page.Add(CpuSeconds, (stat.TakeNumber() + stat.TakeNumber()) / TicksASecond);
         stat.Skip(6);

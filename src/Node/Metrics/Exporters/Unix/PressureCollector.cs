@@ -41,10 +41,10 @@ internal sealed class PressureCollector(HostPaths host) : ICollector
             {
                 var family = line.Take().SequenceEqual("full"u8) ? full : some;
                 if (family is null) continue;
-                line.TakeUntil((byte)'='); // avg10
+                line.TakeUntil((byte)'='); // skip to the value of avg10
                 line.TakeUntil((byte)'=');
                 line.TakeUntil((byte)'=');
-                line.TakeUntil((byte)'='); // total
+                line.TakeUntil((byte)'='); // skip to the value of total
                 page.Add(family, line.TakeNumber() / MicrosecondsASecond);
             }
         }

@@ -6,7 +6,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// read.</summary>
 internal sealed class SlabinfoCollector(HostPaths host) : ICollector
 {
-    // Columns of the file in their order.
+    // The metric for each leading column of /proc/slabinfo, in order.
     private static readonly Family[] Columns =
     [
         Family.Gauge("node_slabinfo_active_objects",

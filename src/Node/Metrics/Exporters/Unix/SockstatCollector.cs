@@ -13,7 +13,7 @@ internal sealed class SockstatCollector(HostPaths host) : ICollector
     {
         var isThere = files.TryReadLines($"{host.Net}/sockstat", out var lines);
         Add(lines, files, page);
-        // Absent where IPv6 is switched off.
+        // The sockstat6 file is missing if IPv6 is disabled.
         isThere |= files.TryReadLines($"{host.Net}/sockstat6", out lines);
         Add(lines, files, page);
         return isThere;

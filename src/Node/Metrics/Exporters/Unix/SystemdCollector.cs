@@ -141,7 +141,7 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
             reader.ReadString(); // description
             var (isLoaded, active) = (reader.ReadString() == "loaded", reader.ReadString());
             reader.ReadString(); // the substate
-            reader.ReadString(); // the unit that it follows
+            reader.ReadString(); // the unit whose state this unit follows
             units.Add(new Unit(name, isLoaded, active, reader.ReadObjectPathAsString()));
             reader.ReadUInt32(); // the job's id, type and path
             reader.ReadString();
@@ -161,7 +161,8 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
             .. from unit in _units
             from property in _properties
             where unit.Name.EndsWith(property.Ending, StringComparison.Ordinal)
-            where property != StartTime || unit.State == "active" // others would report their previous start
+            // Skip the start time of an inactive unit, for which systemd would report its previous start.
+            where property != StartTime || unit.State == "active"
             select (unit, property),
         ];
     }

@@ -5,7 +5,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>How many TCP connections are in each state, from <c>/proc/net/tcp</c> and <c>tcp6</c>.</summary>
 internal sealed class TcpstatCollector(HostPaths host) : ICollector
 {
-    // Indexed by the kernel's state numbers, which start at 1.
+    // The names of the TCP states, indexed by the kernel's state numbers, which start at 1.
     private static readonly string[] States =
     [
         "unknown", "established", "syn_sent", "syn_recv", "fin_wait1", "fin_wait2", "time_wait", "close", "close_wait",
@@ -23,7 +23,7 @@ internal sealed class TcpstatCollector(HostPaths host) : ICollector
         var (sent, received) = (0d, 0d);
         if (!files.TryReadLines($"{host.Net}/tcp", out var lines)) return false;
         Count(lines, ref sent, ref received);
-        // Absent where IPv6 is switched off.
+        // The tcp6 file is missing if IPv6 is disabled.
         if (files.TryReadLines($"{host.Net}/tcp6", out lines)) Count(lines, ref sent, ref received);
         for (var state = 0; state < States.Length; state++)
             if (_counts[state] > 0) page.Add(Connections, _counts[state], ("state", States[state]));

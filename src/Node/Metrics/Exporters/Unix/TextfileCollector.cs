@@ -49,7 +49,7 @@ internal sealed class TextfileCollector : ICollector
         return true;
     }
 
-    /// <returns>Null if the folder can be read, and only has no files.</returns>
+    /// <returns>Why the textfile folder cannot be read, or null if it can.</returns>
     private CollectorFailure? ExamineFolder()
     {
         if (!KernelFolder.TryOpen(_folder, out var folder))
@@ -108,7 +108,8 @@ internal sealed class TextfileCollector : ICollector
     private static string Unescape(string help) =>
         help.Replace(@"\n", "\n", StringComparison.Ordinal).Replace(@"\\", @"\", StringComparison.Ordinal);
 
-    /// <summary>Samples of a histogram are called <c>…_bucket</c>, <c>…_sum</c> and <c>…_count</c>.</summary>
+    /// <summary>Returns the metric family of a sample name. For a histogram or summary, this removes the suffix
+    /// <c>_bucket</c>, <c>_sum</c> or <c>_count</c>.</summary>
     private static string FamilyOf(string sample, Dictionary<string, Head> heads)
     {
         var end = sample.LastIndexOf('_');

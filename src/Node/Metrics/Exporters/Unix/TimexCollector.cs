@@ -9,7 +9,8 @@ internal sealed class TimexCollector : ICollector
     private const int CountsNanoseconds = 0x2000; // STA_NANO
     private const double Micro = 1e-6;
     private const double Nano = 1e-9;
-    private const double Millionths = 1 / (1_000_000 * 65536d); // parts per million with 16 binary places
+    // Converts adjtimex's frequencies to a ratio. They are in parts per million, as fixed point with 16 fraction bits.
+    private const double Millionths = 1 / (1_000_000 * 65536d);
 
     private static readonly Family SyncStatus = Create(
         "sync_status", "Is clock synchronized to a reliable server (1 = yes, 0 = no).");
@@ -54,7 +55,8 @@ internal sealed class TimexCollector : ICollector
     public bool Collect(HostFiles files, FamilyPage page)
     {
         var state = LinuxHost.ReadClock(out var clock);
-        Failure = state < 0 ? Forbidden : null; // a system call filter, not a file permission
+        // A seccomp filter can forbid adjtimex. That is not reported as a missing file permission.
+        Failure = state < 0 ? Forbidden : null;
         if (state < 0) return false;
         var unit = (clock.Status & CountsNanoseconds) != 0 ? Nano : Micro;
         page.Add(SyncStatus, state == NotSynchronized ? 0 : 1);

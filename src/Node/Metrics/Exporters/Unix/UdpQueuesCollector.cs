@@ -12,7 +12,7 @@ internal sealed class UdpQueuesCollector(HostPaths host) : ICollector
     {
         var isThere = files.TryReadLines($"{host.Net}/udp", out var lines);
         if (isThere) Add(lines, "v4", page);
-        // Absent where IPv6 is switched off.
+        // The udp6 file is missing if IPv6 is disabled.
         if (!files.TryReadLines($"{host.Net}/udp6", out lines)) return isThere;
         Add(lines, "v6", page);
         return true;

@@ -34,7 +34,7 @@ internal sealed class UnixExporter(
         }
     }
 
-    /// <summary>The reasons of <see cref="Failures"/>.</summary>
+    /// <summary>The error message of each entry in <see cref="Failures"/>, by collector name.</summary>
     public IReadOnlyDictionary<string, string> Problems =>
         Failures.ToDictionary(one => one.Key, one => one.Value.Reason, StringComparer.Ordinal);
 
@@ -69,7 +69,8 @@ internal sealed class UnixExporter(
             await collector.PrepareAsync(cancel);
             _files.DeniedPath = null;
             isCollected = collector.Collect(_files, _collected);
-            // Some collectors work without the few files that only root may read, such as serial numbers.
+            // Report an unreadable file only if the collector failed as a whole. Some collectors work without the few
+            // files that only root may read, such as serial numbers.
             failure = collector.Failure ?? (!isCollected && _files.DeniedPath is { } path
                 ? new CollectorFailure($"{path} cannot be read: permission denied", IsDenied: true) : null);
         }

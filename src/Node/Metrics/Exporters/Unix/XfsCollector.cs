@@ -5,7 +5,7 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>Collects XFS statistics from <c>/sys/fs/xfs</c>.</summary>
 internal sealed class XfsCollector(HostPaths host) : ICollector
 {
-    // Lines of the file, and their first columns in order.
+    // The metrics for the leading columns of each line of the XFS stats file, by the line's first word.
     private static readonly (string Name, Family[] Columns)[] Lines =
     [
         ("extent_alloc",

@@ -83,7 +83,8 @@ internal sealed class ZoneinfoCollector(HostPaths host) : ICollector
         return true;
     }
 
-    /// <summary>Reads <c>(0, 3018, 14538)</c>.</summary>
+    /// <summary>Parses a zone's <c>protection:</c> values, such as <c>(0, 3018, 14538)</c>, into one sample
+    /// each.</summary>
     private static void AddProtections(TextFields line, string node, string zone, FamilyPage page)
     {
         Span<byte> index = stackalloc byte[11];

@@ -44,8 +44,8 @@ internal sealed record ListedOrigin(string Scheme, string Host, int? Port, strin
         && (Port is null ? url.IsDefaultPort : Port == AnyPort || Port == url.Port)
         && (Path == "/" || IsBelowPath(url.AbsolutePath));
 
-    /// <summary>A wildcard must be followed by a domain: <c>*.example.com</c> is valid, but <c>*.com</c> and
-    /// <c>10.*.0.1</c> are not.</summary>
+    /// <summary>Whether a host pattern is specific enough. A wildcard must be followed by a domain:
+    /// <c>*.example.com</c> is valid, but <c>*.com</c> and <c>10.*.0.1</c> are not.</summary>
     private static bool IsNamed(string host)
     {
         if (host is "" or [.., '.' or '-'] || host.Contains('@', StringComparison.Ordinal)) return false;

@@ -86,7 +86,7 @@ internal sealed class MapDownloader(TimeSpan timeout, SourceMapEvents events, Ti
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, UserInfo.Without(url));
         request.Headers.AcceptEncoding.ParseAdd("gzip");
-        if (UserInfo.Of(url) is { } user) // only a location's URL can have credentials
+        if (UserInfo.Of(url) is { } user) // only URLs from a configured location block can have credentials
         {
             request.Headers.Authorization = new AuthenticationHeaderValue(
                 "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user.UserName}:{user.Password}")));

@@ -94,7 +94,8 @@ internal sealed class MapLoader(SourceMapOptions options, SourceMapEvents events
             status = "not_found";
             if (!file.Exists) return null;
             status = "error";
-            // The files of a ConfigMap are links. A pipe or a device has no length, and is not opened.
+            // Get the size of the link's target, because files mounted from a ConfigMap are symbolic links. A pipe or
+            // device has size 0, and is not opened.
             var length = (file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file).Length;
             if (length > MapDownloader.FileBytesMax) throw MapDownloader.TooLarge();
             var content = length == 0 ? [] : await File.ReadAllBytesAsync(file.FullName, cancel);

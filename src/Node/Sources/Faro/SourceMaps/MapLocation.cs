@@ -15,7 +15,8 @@ internal sealed class MapLocation
     {
         _prefix = options.Prefix;
         _path = GoTemplate.TryCompile(options.Path, out var path, out var error)
-            ? path : throw new ArgumentException(error, nameof(options)); // already checked with the options
+            // unreachable: validation compiled the template
+            ? path : throw new ArgumentException(error, nameof(options));
         IsRemote = options.Path.StartsWith("http://", StringComparison.Ordinal)
             || options.Path.StartsWith("https://", StringComparison.Ordinal);
         if (IsRemote && RootOf("1") is { } one && RootOf("2") is { } other && IsSameServer(one, other)) Server = one;

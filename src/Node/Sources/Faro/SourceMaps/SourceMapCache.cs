@@ -28,7 +28,7 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
     private readonly RequestRate _loads = new(perSecond: 10, burst: LoadsWaitingMax, time);
     private readonly SemaphoreSlim _turns = new(LoadsAtOnceMax);
     private readonly CancellationTokenSource _stop = new();
-    private ITimer? _sweep; // only while there are maps
+    private ITimer? _sweep; // evicts unused maps; null while the cache has none
     private int _waiting;
 
     /// <summary>Memory limit for all maps. The newest map is kept even if it exceeds the limit.</summary>
@@ -46,14 +46,16 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
         var maps = new Dictionary<string, SourceMap>(StringComparer.Ordinal);
         foreach (var (script, loading) in loads)
         {
-            // A load throws only after a stop, or because of a bug.
+            // Use the maps that have finished loading. Awaiting one throws only because of a bug, or after a stop,
+            // which is excluded here.
             if (loading.IsCompleted && !_stop.IsCancellationRequested && await loading is { } map) maps[script] = map;
         }
 
         return maps;
     }
 
-    /// <remarks>The cancellation source is not disposed, because requests in flight may still use it.</remarks>
+    /// <remarks><c>_stop</c> is cancelled but not disposed, because requests in flight may still use its
+    /// token.</remarks>
     public void Dispose()
     {
         _stop.Cancel();
@@ -119,8 +121,8 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
         }
     }
 
-    /// <summary>Evicts entries until both limits are met. For the entry limit, failures are evicted first, so that
-    /// made-up script names cannot evict real maps.</summary>
+    /// <summary>Evicts entries until <see cref="EntriesMax"/> and <see cref="BytesMax"/> are met. For the entry limit,
+    /// failed lookups are evicted first, so that made-up script names cannot evict real maps.</summary>
     private void MakeRoom(Entry newest)
     {
         while (_entries.Count > EntriesMax)

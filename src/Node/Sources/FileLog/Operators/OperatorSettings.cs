@@ -15,7 +15,8 @@ internal sealed class OperatorException(string message, string? hint = null) : E
 /// <param name="place">The operator's name in error messages.</param>
 internal sealed class OperatorSettings(string place, ObjectValue fields)
 {
-    /// <summary>The remedy wherever the collector would evaluate an expression.</summary>
+    /// <summary>The hint for errors about operator expressions, which the OpenTelemetry Collector evaluates and Weir
+    /// does not.</summary>
     public const string UseOttl =
         "use OTTL: otelcol.processor.transform to set values (with \"where\"), otelcol.processor.filter to drop";
 

@@ -13,7 +13,7 @@ internal static class TextParsers
             throw settings.Refuse($"regex: {error}");
         if (regex.GroupNames.All(string.IsNullOrEmpty))
             throw settings.Refuse("regex has no named group", "use a named group for each field: (?P<name>…)");
-        settings.Find("cache"); // accepted and ignored: it is only an optimization
+        settings.Find("cache"); // accept and ignore "cache", which is only an optimization
         return Create(settings, time, "the text does not match regex", text => Match(regex, text));
     }
 

@@ -25,7 +25,7 @@ internal static class TimeParser
         return record =>
         {
             if (!from.TryGet(record, out var value)) return from.Missing;
-            // OTLP cannot represent times before 1970.
+            // Treat a time before 1970 as a mismatch, because OTLP cannot represent it.
             if (value is not (string or long or double) || parse(OttlText.Of(value)) is not (>= 0 and { } parsed))
                 return mismatch;
             record.Time = parsed;

@@ -27,7 +27,7 @@ internal static class TraceParser
         var mismatch = $"{from} is not {length * 2} hexadecimal digits";
         return record =>
         {
-            // Many records belong to no trace.
+            // A missing or empty field is not an error, because many records belong to no trace.
             if (!from.TryGet(record, out var value) || value is null or "") return null;
             var bytes = new byte[length];
             if (value is not string text || text.Length != length * 2

@@ -6,11 +6,12 @@ namespace Weir.Node.Sources.FileLog.Records;
 
 /// <summary>Reads the lines of a container, and joins those that its runtime has cut into parts.</summary>
 /// <remarks>Partial lines of <c>stdout</c> and <c>stderr</c> can interleave. While either stream has an unfinished
-/// line, complete lines of the other stream wait too. A file has only one position, so they would be duplicated after a
-/// crash.</remarks>
+/// line, complete lines of the other stream are held too. A file has only one position, so lines sent ahead of it would
+/// be duplicated after a crash.</remarks>
 internal sealed class ContainerJoiner(ContainerOperator container) : LineJoiner
 {
-    /// <summary>How long an unfinished line waits for its end. The collector waits as long.</summary>
+    /// <summary>How long a partial line is held while waiting for its last part. The OpenTelemetry Collector uses the
+    /// same timeout.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
     private const string OtherForm =

@@ -13,7 +13,8 @@ namespace Weir.Node.Sources.FileLog.Records;
 internal readonly record struct ContainerLine(
     long Time, bool IsError, bool IsPartial, bool IsJson, Range Content, Range Tag, Range DockerAttributes)
 {
-    /// <summary>Docker splits longer lines. The parts have no flag: only the last one ends in a line feed.</summary>
+    /// <summary>Docker splits lines longer than this into parts. No flag marks a part: only the last one ends in a line
+    /// feed.</summary>
     private const int DockerPartBytes = 16 * 1024;
 
     private static readonly JsonPaths Paths = JsonPaths.Build([["log"], ["stream"], ["time"], ["attrs"]]);
@@ -57,8 +58,8 @@ internal readonly record struct ContainerLine(
 
     private static Range RangeOf(JsonToken token) => token.Start..(token.Start + token.Length);
 
-    /// <summary>Whether a JSON string ends in <c>\n</c>. After an even number of backslashes, <c>n</c> is a plain
-    /// letter.</summary>
+    /// <summary>Whether an escaped JSON string ends in the escape <c>\n</c>. That requires an odd number of backslashes
+    /// before the <c>n</c>.</summary>
     private static bool EndsInLineFeed(ReadOnlySpan<byte> escaped) =>
         escaped is [.. var before, (byte)'n'] && (before.Length - before.TrimEnd((byte)'\\').Length) % 2 == 1;
 }

@@ -10,7 +10,8 @@ namespace Weir.Node.Sources.FileLog.Records;
 /// <summary>The record metrics of one component. Also logs each distinct operator error once.</summary>
 internal sealed class RecordEvents(IComponentHost host)
 {
-    // Error messages never quote records, so each operator has only a few distinct ones.
+    // The error counter for each operator and message that has occurred. This stays small, because error messages never
+    // quote records.
     private readonly ConcurrentDictionary<(string Operator, string Cause), Metric> _causes = new();
 
     private readonly MetricFamily _errors = host.Events.Metrics.Counter("weir_receiver_filelog_errors_total",

@@ -73,7 +73,8 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
         _heldBack = _held is null ? null : batch.Checkpoint?.HeldBackTo(_held[0].Resume);
         ((IBatch)batch).HandOver(records);
         await SendOnAsync(records, dropped, cancel);
-        // Start the timeout after sending, because under backpressure the rest of a record cannot be read.
+        // Start the flush timeout of the held lines only after the send. While the send waits under backpressure, the
+        // rest of their record cannot be read.
         _lastHeldAt = time.GetTimestamp();
         if (_held != before) _firstHeldAt = _lastHeldAt;
     }
@@ -146,7 +147,8 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
     {
         owner.Events.Dropped(records, dropped);
         var count = records.Count;
-        // A stage that holds lines must see every checkpoint, so that it can hold the checkpoint back.
+        // Drop an empty batch, unless a later stage holds lines. Such a stage must see every checkpoint, so that it can
+        // delay the checkpoint until its lines are sent.
         if (count == 0 && !_next.HoldsLines) records.Dispose();
         else await _next.SendAsync(records, cancel);
         owner.Events.Accepted.Add(count);

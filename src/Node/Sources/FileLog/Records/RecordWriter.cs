@@ -31,7 +31,7 @@ internal sealed class RecordWriter
     private const int OwnerField = 1; // the field ResourceLogs.resource
 
     private readonly FieldBuffer _request = new();
-    private readonly FieldBuffer _resource = new(); // the resource of the records in _scope
+    private readonly FieldBuffer _resource = new(); // the encoded resource that the records in _scope belong to
     private readonly FieldBuffer _scope = new();
     private readonly FieldBuffer _record = new();
     private readonly FieldBuffer _pair = new();

@@ -47,7 +47,8 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
 
     private void Enter(string folder, ReadOnlySpan<GlobSegment> segments)
     {
-        // Literal folders first, without listing them: they need not be readable.
+        // Append the leading segments that have no wildcard without listing their folders, which therefore need no read
+        // permission.
         while (segments.Length > 1 && segments[0].Literal is { } literal)
         {
             folder = $"{folder}/{literal}";
@@ -71,7 +72,8 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
             var path = $"{folder}/{entry}";
             if (segments[0].IsAnyDepth)
             {
-                // "**" either consumes this folder or ends here. The segments after it are tried once, after the loop.
+                // At "**", descend into each subfolder with the same segments. The case in which "**" matches no
+                // further folder is tried once, after the loop.
                 if (isFolder) Enter(path, segments);
                 else if (segments.Length == 1) TryAdd(path);
             }
@@ -101,7 +103,8 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
         return false;
     }
 
-    /// <summary>Reports the folder that denies access to a path.</summary>
+    /// <summary>Records a failed <c>stat</c> of a path. If access was denied, finds and reports the folder that denies
+    /// it.</summary>
     private void NoteFailure(string path, int error)
     {
         var isNamed = _above.Count == 0;
@@ -112,7 +115,8 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
         var folder = path;
         while (Path.GetDirectoryName(folder) is { } parent && !fileSystem.TryStat(folder, out _, out _))
             folder = parent;
-        // If the folder can be entered, the path goes through a link, and access is denied at the link's target.
+        // Report the deepest folder that is visible. If that folder can be entered, a symbolic link leads to the denied
+        // place, so report the path itself.
         NoteDenied(fileSystem.TryStat($"{folder}/.", out _, out _) ? path : folder, isNamed);
     }
 

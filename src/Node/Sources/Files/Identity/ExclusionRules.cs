@@ -3,10 +3,11 @@ using Weir.Node.Sources.Files.Reading;
 
 namespace Weir.Node.Sources.Files.Identity;
 
-/// <summary>What suggests that an excluded file is a generation of a followed log.</summary>
-/// <param name="HasGenerationName">It has the log's whole name plus a number or date, or the naming scheme of a proven
-/// generation.</param>
-/// <param name="IsContemporary">It existed while the followed file still had the log's name.</param>
+/// <summary>The evidence for and against an excluded file being a rotated file of a tailed log.</summary>
+/// <param name="HasGenerationName">Whether the file's name is the log's whole name plus a number or date, or follows
+/// the naming scheme of a file that is known to be a rotated file of the log.</param>
+/// <param name="IsContemporary">Whether the file already existed while the tailed file still had the log's name. It
+/// then cannot be a later rotation of that log.</param>
 internal readonly record struct ExclusionEvidence(bool HasGenerationName, bool IsContemporary);
 
 /// <summary>The newest file of a path that is open and has lines or was rotated.</summary>
@@ -32,7 +33,8 @@ internal static class ExclusionRules
         var facts = file.Facts;
         var created = facts.Born == 0 ? facts.Modified : facts.Born;
         if (created < followed.SeenUntil) return true;
-        // Only a copy is created while the path already names its present file.
+        // The file was created after the current log, and does not look like a copy of it. It is therefore a separate
+        // log that exists beside the current one.
         if (!file.IsCompressed && current.Born != 0 && facts.Born > current.Born
             && !IdentityRules.IsWrittenAsCopy(facts, current)) return true;
 
@@ -40,27 +42,31 @@ internal static class ExclusionRules
         if (rotated == default) return false;
         if (rotated.Identity == current.Identity) return true;
 
-        // An archive may be created long after the rotation. The successors that exist by then have its scheme.
+        // The followed file is compressed, which may have happened long after its rotation. Later rotated files that
+        // existed by then have the same naming scheme, so only a file with another scheme counts.
         if (followed.File is { IsCompressed: true, Path: not null })
             return !HaveSameScheme(followed.File, file) && Math.Min(created, facts.Modified) < rotated.Born;
 
-        // A rename sets the change time. So do rsync and a deletion, but long after the rotation.
+        // The followed file's ctime tells when it was renamed by the rotation. That does not hold if it was deleted or
+        // copied by rsync, which set the ctime much later.
         if (rotated.Links == 0 || rotated.Born > rotated.Modified) return false;
         return created < rotated.Changed && !MayHaveChangedAgain(followed.File, file, current);
     }
 
-    /// <summary>Whether the change time of a rotated file may be later than its rotation, and than the creation of its
-    /// successor.</summary>
+    /// <summary>Whether a rotated file's ctime may have been updated again after its rotation and after its successor
+    /// was created. The ctime then does not tell when the rotation happened.</summary>
     private static bool MayHaveChangedAgain(Sibling rotated, Sibling successor, in FileFacts current)
     {
-        // Each rotation renames app.log.1 to app.log.2, and then the successor to app.log.1. Dated names stay.
+        // With numbered names, each rotation renames app.log.1 to app.log.2, which updates its ctime, and then renames
+        // the successor to app.log.1. Files with dated names are not renamed again.
         var isNumbered = rotated.Path is not null && !rotated.AddsDate && HaveSameScheme(rotated, successor);
         if (isNumbered && HasLowerNumber(successor, rotated)) return true;
         var facts = successor.Facts;
         if (facts.Changed < rotated.Facts.Changed) return false;
-        if (facts.Changed > facts.Modified) return true; // both were renamed, or got another owner
+        if (facts.Changed > facts.Modified) return true; // both files were renamed or changed owner
 
-        // An application writes to the rotated file until it reopens its log.
+        // The ctime may also come from a write, because an application keeps writing to the rotated file until it
+        // reopens its log.
         var wasWrittenLast = rotated.Facts.Changed == rotated.Facts.Modified;
         return wasWrittenLast && rotated.Facts.Changed < current.Born
             && facts.Born > rotated.Facts.Modified - FilePlace.TimesMargin;

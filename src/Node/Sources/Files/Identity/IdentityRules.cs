@@ -13,19 +13,21 @@ internal enum FileVerdict : byte
     /// <summary>The name and times are not conclusive. The caller must compare the content, and decide again.</summary>
     NeedsContent,
 
-    /// <summary>The position's own file, under any name. Reading resumes in it.</summary>
+    /// <summary>The file that the stored position refers to, possibly renamed. Reading resumes in it.</summary>
     Same,
 
-    /// <summary>The position's own file, which has lost its end.</summary>
+    /// <summary>The file that the stored position refers to, but truncated to before that position.</summary>
     CutShort,
 
-    /// <summary>The position's inode with other content.</summary>
+    /// <summary>The inode that the stored position refers to, but with different content.</summary>
     Rewritten,
 
-    /// <summary>A plain or compressed copy of the position's file. Reading resumes in it.</summary>
+    /// <summary>A plain or compressed copy of the file that the stored position refers to. Reading resumes in
+    /// it.</summary>
     Copy,
 
-    /// <summary>The next file at the path, which repeats the position's lines. It is read from its start.</summary>
+    /// <summary>A new file at the path that starts with the same lines as were already read. It is read from its
+    /// start.</summary>
     Repeated,
 
     /// <summary>All of its lines are read from another file or by another target.</summary>
@@ -49,10 +51,11 @@ internal enum FileVerdict : byte
 /// <seealso href="docs/decisions/0012-file-rotation.md"/>
 internal static class IdentityRules
 {
-    /// <summary>Some tools preserve a modification time in whole seconds.</summary>
+    /// <summary>The tolerance for comparing modification times, because some tools preserve them only in whole
+    /// seconds.</summary>
     public const long Rounding = UnixNanoseconds.PerSecond;
 
-    // A copy is written in one go: within 2 s, plus 1 s for each MB.
+    // A file counts as a copy only if it was written in one go: within 2 s of its creation, plus 1 s for each MB.
     private const long CopyDurationMin = 2 * UnixNanoseconds.PerSecond;
     private const long CopyDurationPerByte = 1000;
 
@@ -87,7 +90,8 @@ internal static class IdentityRules
             ContentMatch.Complete => evidence.IsOtherTarget ? FileVerdict.Duplicate : FileVerdict.Copy,
             _ when !IsNamedAsCopy(evidence) => FileVerdict.Unrelated,
             ContentMatch.Prefix => FileVerdict.Duplicate,
-            // Compressors preserve the modification time, so nothing was written after the last read.
+            // The archive cannot be compared. But compressors preserve the modification time, so an unchanged time
+            // shows that nothing was written after the last read.
             _ when file.IsCompressed && IsSameTime(file.Facts.Modified, sought.Modified) => FileVerdict.Duplicate,
             _ => IsExcludedByName(evidence) ? FileVerdict.Unrelated : FileVerdict.Unreadable,
         };
@@ -148,7 +152,8 @@ internal static class IdentityRules
         if (history.Since == 0) return false;
         if (evidence.File.IsCompressed)
         {
-            // logrotate preserves the time of the last line. The kubelet does not: its old archives look young.
+            // Skip an archive that predates the last read. logrotate preserves the log's modification time, so compare
+            // that. The kubelet does not, so for its archives compare the time of compression.
             var isOld = file.Modified < file.Born
                 ? file.Modified < history.LastRead && !IsSameTime(file.Modified, history.LastRead)
                 : file.Modified <= history.CompressedAfter;

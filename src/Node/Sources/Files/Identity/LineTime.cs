@@ -12,7 +12,8 @@ internal readonly partial record struct LineTime(long Seconds, bool HasZone)
     private const int Hour = 60 * Minute;
     private const int Day = 24 * Hour;
 
-    /// <summary>Allows for buffered writes, and for the clock of another host.</summary>
+    /// <summary>How far a line's timestamp may be from the file's write time. This allows for buffered writes, and for
+    /// the clock of another host.</summary>
     private const int ToleranceSeconds = 5 * Minute;
 
     private const string Months = "JanFebMarAprMayJunJulAugSepOctNovDec";
@@ -89,7 +90,8 @@ internal readonly partial record struct LineTime(long Seconds, bool HasZone)
     private static long ReadNumber(Group digits) =>
         digits.Success ? long.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : 0;
 
-    /// <summary>Every repetition is bounded, so a search takes linear time.</summary>
+    /// <summary>Matches a date and time in the common log formats. Every repetition is bounded, so a search takes
+    /// linear time.</summary>
     [GeneratedRegex(
         """
         (?<![0-9])

@@ -19,22 +19,23 @@ internal enum FileFate : byte
     Unreadable,
 }
 
-/// <summary>The result of the search for the rest of a file.</summary>
+/// <summary>The result of searching for the unread lines of a file that vanished or was truncated.</summary>
 internal enum FileRest : byte
 {
     None,
 
-    /// <summary>A copy that ends before the position, as copytruncate leaves of a busy file.</summary>
+    /// <summary>A copy was found that ends before the read position. This happens when copytruncate rotates a busy
+    /// file.</summary>
     ShortCopy,
 
-    /// <summary>The next file at the path starts with all that was read. If that file is a copy, it has the rest
-    /// too.</summary>
+    /// <summary>The next file at the path starts with all the bytes that were read. If that file is a copy, it also has
+    /// the unread lines.</summary>
     Repeated,
 
     /// <summary>The file or its archive is unreadable, but its time shows no write since the last read.</summary>
     Unchanged,
 
-    /// <summary>Another generation or another target reads the rest.</summary>
+    /// <summary>The unread lines are in another file of this path, or another target reads them.</summary>
     Found,
 }
 
@@ -71,10 +72,12 @@ internal static class LossRules
         if (file.Rest == FileRest.Repeated) return LossVerdict.Gap;
         return file.Fate switch
         {
-            // A log that has a successor was in use. One that is gone with its target may have ended long ago.
+            // A log that was replaced was still in use, so lines are probably lost. A log that disappeared along with
+            // its target may have ended long ago, and is only a gap.
             FileFate.Replaced => LossVerdict.Loss,
             FileFate.Truncated when file.WasStopped => LossVerdict.Doubt,
-            // Every rollout deletes the logs of Weir's pods while the agent is stopped.
+            // Report nothing for the logs of Weir's own pods, because every rollout deletes them while the agent is
+            // stopped.
             FileFate.Removed when file.IsOfWeir => LossVerdict.None,
             _ => LossVerdict.Gap,
         };

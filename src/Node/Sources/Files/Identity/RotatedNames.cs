@@ -28,7 +28,8 @@ internal enum Kinship : byte
 /// <summary>Classifies the names that rotation gives to files.</summary>
 internal static class RotatedNames
 {
-    /// <summary>A date has eight digits. A process id has at most seven.</summary>
+    /// <summary>A number in a file name counts as a date if it has at least this many digits. A process id has at most
+    /// seven.</summary>
     private const int DateDigitsMin = 8;
 
     private static readonly SearchValues<char> Dates = SearchValues.Create("0123456789.-_:TZ");
@@ -129,7 +130,8 @@ internal static class RotatedNames
 
     private static bool IsBackup(ReadOnlySpan<char> added)
     {
-        // app-2.log.1 and app2.old belong to other workers.
+        // A backup suffix starts with a separator, and has no number before a further extension. Names such as app2.old
+        // and app-2.log.1 belong to the logs of other workers.
         if (added is not ['.' or '-' or '_' or '~', ..]) return false;
         if (added.LastIndexOf('.') > 0 && char.IsAsciiDigit(added[1])) return false;
         var words = BackupWords.GetAlternateLookup<ReadOnlySpan<char>>();

@@ -10,14 +10,14 @@ internal enum SkipEvidence : byte
     /// another disk.</summary>
     SameFile,
 
-    /// <summary>Most lines have a date, and the newest is that of the last write.</summary>
+    /// <summary>Most lines have a date, and the newest date matches the earlier file's modification time.</summary>
     Dates,
 
-    /// <summary>Many lines have ascending dates, which end within a day of the last write. A report may quote such
-    /// lines, which is why a note names the skip.</summary>
+    /// <summary>Many lines have ascending dates, which end within a day of the earlier file's last write. A report
+    /// could quote such lines too, so the skip is shown to the operator as a note.</summary>
     AscendingDates,
 
-    /// <summary>The file was modified before it was created, so a tool has copied it. The original may still be a
-    /// repeated report, so this gets the note too.</summary>
+    /// <summary>The file's modification time is before its creation time, so a tool has copied it. The original could
+    /// still be a repeated report, so the skip is shown to the operator as a note.</summary>
     PreservedTime,
 }
