@@ -8,7 +8,7 @@ internal sealed class HangWatch(TimeProvider time)
 {
     private static readonly TimeSpan AccessTimeMax = TimeSpan.FromMinutes(1);
 
-    private long _since; // 0 between calls
+    private long _since; // when the running system call began; 0 between calls
 
     public void SetAccessing(bool isAccessing) => Volatile.Write(ref _since, isAccessing ? time.GetTimestamp() : 0);
 

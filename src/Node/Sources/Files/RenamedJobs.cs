@@ -23,7 +23,8 @@ internal sealed class RenamedJobs(IComponentHost host, ISourcePositions position
         if (!readers.Any(others.Contains) || await host.ListComponentsAsync(cancel) is not { } existing) return;
         var removed = readers.SelectMany(reader => others[reader]).Select(position => position.Source)
             .Where(key => !existing.Contains(key.Component)).ToList();
-        // After a reload, the last lines of the former job may not be committed yet.
+        // Wait for the former job's pending lines to be committed, because after a reload its positions may still
+        // advance.
         foreach (var key in removed) await positions.ResumeAsync(key, cancel);
         var former = removed.Select(key => key.Component).Distinct().SelectMany(positions.List)
             .ToLookup(FileKeys.GetReader);
@@ -37,7 +38,8 @@ internal sealed class RenamedJobs(IComponentHost host, ISourcePositions position
             new("from", removed[0].Component), new("positions", copies.Count));
     }
 
-    /// <summary>Removes the originals. This is deferred, because a job may have been split into several.</summary>
+    /// <summary>Removes the former jobs' positions that were copied to this component. This is done later than the
+    /// copying, because a job may have been split into several that all need them.</summary>
     public void ForgetInherited()
     {
         foreach (var key in _inherited) positions.Forget(key);

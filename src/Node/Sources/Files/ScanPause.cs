@@ -4,22 +4,24 @@ namespace Weir.Node.Sources.Files;
 
 /// <summary>Decides how long discovery pauses after a scan, so that a folder in which names appear all the time does
 /// not keep the node or a file server busy. Pure: no I/O, no clock.</summary>
-/// <remarks>Waiting for a CPU is no cost of a scan. A node that is short of CPU must find new files as early as it can,
-/// because the log of a deleted pod exists for only a few seconds.</remarks>
+/// <remarks>Time spent waiting for a CPU does not lengthen the pause. A node that is short of CPU must find new files
+/// as early as it can, because the log of a deleted pod exists for only a few seconds.</remarks>
 internal static class ScanPause
 {
     private const int CostFactor = 20;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
 
-    // A scan that hung for an hour must not suspend discovery for another.
+    // The longest pause, so that a scan that hung for an hour does not suspend discovery for another hour.
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
 
-    /// <summary>About one seek of a disk, or one request to a file server. A thread also sleeps while its process is
-    /// frozen or collects garbage, so a sleep counts for no more than this.</summary>
+    /// <summary>The most time that one sleep of the scanning thread counts as I/O cost: about one disk seek, or one
+    /// request to a file server. The cap exists because a thread also sleeps while its process is frozen or collects
+    /// garbage.</summary>
     private static readonly TimeSpan SleepCostMax = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>A scan that sleeps longer in total pauses for the excess too, however few its sleeps were.</summary>
+    /// <summary>If a scan sleeps for longer than this in total, it has hung, and the excess is added to the
+    /// pause.</summary>
     private static readonly TimeSpan HangMin = TimeSpan.FromSeconds(1);
 
     /// <param name="elapsed">The wall time of the scan of one glob.</param>
@@ -29,7 +31,8 @@ internal static class ScanPause
         var forCpu = usage.Cpu * CostFactor;
         if (usage.Sleeps == 0 || elapsed <= usage.Cpu) return forCpu;
 
-        // The kernel counts both kinds of waits, but does not time them.
+        // Estimate the time asleep by dividing the off-CPU time between sleeps and preemptions. The kernel counts both,
+        // but does not time them.
         var asleep = (elapsed - usage.Cpu) * usage.Sleeps / (usage.Sleeps + usage.Preemptions);
         var requestsMax = SleepCostMax * usage.Sleeps;
         var forRequests = (asleep < requestsMax ? asleep : requestsMax) * CostFactor;

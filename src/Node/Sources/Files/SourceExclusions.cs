@@ -19,7 +19,8 @@ internal sealed class SourceExclusions(IComponentHost host)
         return path => globs.Exists(glob => glob.Matches(path)) || own.IsExcluded?.Invoke(path) == true;
     }
 
-    /// <summary>Whether a path is excluded. One glob often excludes a log that another glob selects.</summary>
+    /// <summary>Whether some glob excludes a path, and no other glob selects it. It is common for one glob to exclude a
+    /// log that another one selects.</summary>
     public bool IsExcluded(string log)
     {
         var own = _own;

@@ -59,7 +59,8 @@ internal sealed class VanishedFiles(
 
         return vanished;
 
-        // If a file was moved to another target, that target's tail continues it.
+        // Whether a position's file is unfinished, and was not renamed to a current target, whose tail would continue
+        // it.
         bool IsLeftOver(SourcePosition position) => ReadPart.Of(position) is { Place.IsDone: false } read
             && !present[read.Place.Identity].Any(facts => read.IsFrom(facts));
     }

@@ -13,7 +13,7 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     private readonly Dictionary<string, IDisposable> _folders = new(StringComparer.Ordinal);
     private readonly HangWatch _hangs = new(time);
     private volatile GlobResult? _result;
-    private GlobResult? _inherited; // only the component's loop uses it
+    private GlobResult? _inherited; // the cached result of Inherit; used only by the component's loop
     private long _scannedAt;
     private bool _isPostponed;
 
@@ -30,7 +30,8 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
 
     public IReadOnlyList<Fault> FindFaults() => _hangs.FindFaults(Path);
 
-    /// <summary>Stands in for the result until the first scan has returned.</summary>
+    /// <summary>Returns a provisional result for use until the first scan has returned: the given paths that match this
+    /// glob.</summary>
     /// <param name="paths">The files that were targets before this glob was configured.</param>
     public GlobResult Inherit(IEnumerable<string> paths) => _inherited ??= query.Filter(paths);
 
@@ -51,7 +52,8 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
         Pause = TimeSpan.Zero;
     }
 
-    /// <summary>Blocks for as long as the file system does.</summary>
+    /// <summary>Finds the glob's files, and updates the watches on its folders. Blocks for as long as the file system
+    /// does.</summary>
     public void Scan(long youngerThan, LogFileSystem fileSystem)
     {
         _isPostponed = false;
@@ -68,7 +70,8 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
             if (Watch(found.Folders)) wake.Pulse();
             return found;
         });
-        // Equal names are reused, so that no scan leaves thousands of objects to the older generations.
+        // If the file list has not changed, keep the previous list. Otherwise each scan would leave thousands of dead
+        // strings in the garbage collector's older generations.
         var before = _result?.Files ?? [];
         _result = before.SequenceEqual(result.Files) ? result with { Files = before } : result;
         Pause = ScanPause.Calculate(time.GetElapsedTime(started), ThreadUsage.Read().Subtract(usage));

@@ -35,7 +35,7 @@ internal sealed class FirehoseRecords(
     {
         try
         {
-            Hold(body.Length * 4L); // the records as text, and their lines
+            Hold(body.Length * 4L); // reserve memory for the records as strings, and for their lines
             var request = JsonText.Read<FirehoseRequest>(body, JsonText.Foreign);
             foreach (var record in request.Records ?? throw new JsonException("it has no records"))
             {
@@ -132,7 +132,7 @@ internal sealed class FirehoseRecords(
             for (int read; (read = stream.Read(part)) > 0; unpacked.Write(part, 0, read))
             {
                 if (unpacked.Length + read > RecordBytesMax) return null;
-                Hold(read * 2L); // once decompressed, and once as lines
+                Hold(read * 2L); // reserve memory for the decompressed bytes and their lines
             }
 
             return unpacked.Length > 0 ? unpacked.ToArray() : null; // a truncated record yields its readable part

@@ -34,6 +34,6 @@ public sealed record FirehoseSourceOptions : LineListenerOptions, IPushListenerO
     /// <inheritdoc/>
     public bool AsksWho => !AccessKey.IsEmpty || Http.AsksWho;
 
-    /// <summary>Firehose sends 64 MiB at the most.</summary>
+    /// <summary>The request size limit, 100 MiB. Firehose sends at most 64 MiB.</summary>
     public ByteSize MessageSizeMax => new(100 * 1024 * 1024);
 }

@@ -26,7 +26,7 @@ internal sealed class GelfChunks(TimeProvider time)
     private long _bytes;
     private int _lost;
 
-    /// <summary>A message still lacks chunks.</summary>
+    /// <summary>Whether any message is still waiting for some of its chunks.</summary>
     public bool HasIncomplete => _messages.Count > 0;
 
     /// <summary>Returns the number of incomplete or malformed messages that were dropped since the last call.</summary>
@@ -59,7 +59,7 @@ internal sealed class GelfChunks(TimeProvider time)
             Hold(message, MessageBytes + chunk[11] * IntPtr.Size);
         }
 
-        // duplicate or invalid chunk
+        // Ignore a duplicate chunk, or one whose number exceeds the count in the message's first chunk.
         if (chunk[10] >= message.Chunks.Length || message.Chunks[chunk[10]] is not null) return null;
         message.Chunks[chunk[10]] = chunk[HeadBytes..].ToArray();
         Hold(message, chunk.Length - HeadBytes);

@@ -44,7 +44,7 @@ internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> cur
             return;
         }
 
-        // Senders that also support TCP end their messages with a zero byte.
+        // Trim trailing zero bytes too, because senders that also support TCP end their messages with one.
         var json = (TextRepair.RepairJson(unpacked) ?? unpacked).AsSpan().Trim("\0\r\n "u8);
         if (GelfMessage.Read(json) is not { } message) Refuse("it is not a JSON object");
         else if (LabelsOf(message) is not { } labels) metrics.Unwanted(1);
@@ -58,7 +58,8 @@ internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> cur
             new LogField("listener", _options.Address));
     }
 
-    /// <summary>Loki deduplicates equal lines with equal timestamps, so arrival times are made unique.</summary>
+    /// <summary>Returns the message's own timestamp if that is configured, and otherwise its arrival time. Arrival
+    /// times are made unique, because Loki drops equal lines with equal timestamps.</summary>
     private long TimeOf(in GelfMessage message, long arrival) =>
         _options.UseIncomingTimestamp && message.Timestamp > 0 ? message.Timestamp
             : _last = ArrivalTime.GetNext(_last, arrival);
@@ -78,7 +79,7 @@ internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> cur
         });
         var shown = labels is null ? null : host.Labels.Of(
             labels.Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)));
-        // Loki rejects a line without labels.
+        // Add a job label if no label is left, because Loki rejects a line without labels.
         if (shown is { Count: 0 }) shown = host.Labels.Of([new Label("job", host.Id)]);
         return _labels[key] = shown;
     }

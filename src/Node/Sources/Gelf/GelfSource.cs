@@ -88,7 +88,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         finally
         {
             _metrics.Miss("udp_socket_full", drops.Take());
-            _metrics.GiveUp(queue.Swap().Count); // 0, unless the pipeline failed
+            _metrics.GiveUp(queue.Swap().Count); // count what is still queued, which happens only after a failure
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         }
         finally
         {
-            _metrics.GiveUp(datagrams.Count - next); // 0, unless the pipeline failed
+            _metrics.GiveUp(datagrams.Count - next); // count the unsent datagrams after a failure
         }
     }
 }

@@ -87,6 +87,7 @@ internal sealed class DrainedLines(
         return _labels[key] = lines.LabelsOf(labels);
     }
 
-    /// <summary>Relabeling rules see a missing field as "-", as it is written in syslog.</summary>
+    /// <summary>Decodes a syslog header field. A missing field becomes "-", as it is written in syslog, and relabeling
+    /// rules see that value.</summary>
     private static string Text(ReadOnlySpan<byte> field) => field.IsEmpty ? "-" : Encoding.UTF8.GetString(field);
 }

@@ -4,7 +4,8 @@ namespace Weir.Node.Sources.Journal;
 
 /// <summary>Delivers the entries that a cursor has passed while their files could not be read. libsystemd adds a file
 /// that becomes readable, but only from the cursor on.</summary>
-/// <remarks>The sequence's own pump starts after the catch-up, so its cursor marks where that ends.</remarks>
+/// <remarks>The regular reader of the journal files starts only after this catch-up, so its cursor stays put and marks
+/// where the catch-up ends.</remarks>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
 {
@@ -73,8 +74,9 @@ internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
         await SaveAsync(source, sequence.IsPartial ? coverage : null, cancel);
     }
 
-    /// <summary>The record must be durable before the cursor moves. That is why it is emptied, and not forgotten.
-    /// </summary>
+    /// <summary>Stores which files the cursor covers, and waits until that record is durable, as it must be before the
+    /// cursor moves. For the same reason, a record that is no longer needed is overwritten with an empty one instead of
+    /// being removed.</summary>
     private async Task SaveAsync(SourceKey source, JournalCoverage? coverage, CancellationToken cancel)
     {
         var key = GetKey(source);

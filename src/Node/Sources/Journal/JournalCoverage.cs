@@ -9,7 +9,8 @@ namespace Weir.Node.Sources.Journal;
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalCoverage(long since)
 {
-    /// <summary>journald keeps 100 files by default. A forgotten file that returns is read again.</summary>
+    /// <summary>Maximum number of remembered files that are currently unreadable or gone. journald keeps 100 files by
+    /// default. A forgotten file that returns is read again.</summary>
     public const int AbsentFilesMax = 1024;
 
     private const string Version = "1";
@@ -51,10 +52,12 @@ internal sealed class JournalCoverage(long since)
         return new SourcePosition(key, since, context);
     }
 
-    /// <summary>The entries of the file after this time were skipped.</summary>
+    /// <summary>Returns the time up to which a file's entries were read. The cursor has skipped any later
+    /// ones.</summary>
     public long GetReadTo(string file) => _readTo.GetValueOrDefault(file, since);
 
-    /// <summary>From this time on, the cursor covers these files and no others.</summary>
+    /// <summary>Records that from the time <paramref name="cursor"/> on, the cursor reads these files and skips all
+    /// others.</summary>
     public void Follow(IEnumerable<string> files, long cursor)
     {
         foreach (var (id, readTo) in _readTo.ToList()) _readTo[id] = Math.Min(readTo, cursor);

@@ -7,7 +7,8 @@ internal sealed record JournalFile(string Path, FileIdentity Identity, long Born
 {
     public string Id => CreateId(Identity, Born);
 
-    /// <summary>An id survives a rotation, and a reboot that changes the device's number.</summary>
+    /// <summary>Builds a file's id from its inode number and creation time. The id survives a rotation, and a reboot
+    /// that changes the device number.</summary>
     public static string CreateId(FileIdentity identity, long born) => $"{identity.Inode:x}-{born:x}";
 
     public bool IsAtPath() =>
@@ -32,7 +33,8 @@ internal sealed record JournalSequence(string Name, IReadOnlyList<JournalFile> F
     /// <summary>The readable files of all sequences.</summary>
     public IReadOnlyList<JournalFile> AllFiles { get; init; } = [];
 
-    /// <summary>journald writes to several files at once, and may number them anew at each boot.</summary>
+    /// <summary>Whether these are journald's own files. They are grouped by name and not by sequence id, because
+    /// journald writes to several files at once, and may start a new sequence at each boot.</summary>
     public bool IsJournald => Name.StartsWith(Journald, StringComparison.Ordinal);
 }
 
@@ -53,7 +55,8 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
     {
         try
         {
-            // A listing during a rotation may lack the renamed file, whose entries would then be skipped.
+            // Repeat the listing until it is stable. A listing during a rotation may lack the renamed file, whose
+            // entries would then be skipped.
             for (var listings = 0; listings < ListingsMax; listings++)
             {
                 var access = JournalAccess.Of(folder);
@@ -93,7 +96,7 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
         }
         catch (IOException)
         {
-            // An incomplete listing is no evidence.
+            // Return no headers, because an incomplete listing would make files look removed.
         }
 
         return [];
@@ -133,7 +136,8 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
     private List<JournalSequence> Group(List<JournalFile> files)
     {
         if (folder.Length == 0) return [new JournalSequence(JournalSequence.Journald, files)];
-        // By id, so that a copy of one of journald's files under another name is not read twice.
+        // Assign files to journald's sequence by their sequence id, so that a copy of one of its files under another
+        // name is not read twice.
         var names = new Dictionary<string, string>();
         foreach (var file in files.Where(file => IsOfJournald(file.Path)))
         {
@@ -145,7 +149,8 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
             .Select(group => new JournalSequence(group.Key, [.. group]))];
     }
 
-    /// <summary>libsystemd reads the folder, and the folders in it that are named by a machine id.</summary>
+    /// <summary>Lists the journal files that libsystemd would read: those in the folder, and in its subfolders that are
+    /// named by a machine id.</summary>
     private static List<string> ListPaths(string folder) =>
     [
         .. ListEntries(folder)
@@ -153,7 +158,8 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
             .Where(path => Path.GetExtension(path) is ".journal" or ".journal~").Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>A known file stays if its permission is withdrawn, because libsystemd has it open.</summary>
+    /// <summary>Describes a journal file, or returns null if it cannot be used. A file that is already known is
+    /// returned even after its permission is withdrawn, because libsystemd still has it open.</summary>
     private JournalFile? TryDescribe(string path)
     {
         if (_known.TryGetValue(path, out var known) && known.IsAtPath()) return known;

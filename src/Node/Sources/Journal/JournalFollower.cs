@@ -90,7 +90,8 @@ internal sealed class JournalFollower(
     {
         var due = setting.Hangs.Watch(() => Array.FindAll(_pumps, pump => pump.TryPeek()));
         while (_gone.Find(pump => !due.Contains(pump)) is { } drained) await RetireAsync(drained, cancel);
-        // A busy host must not keep the held lines of a quiet one waiting.
+        // Periodically flush the lines that stages hold for idle sequences, so that a busy host does not delay a quiet
+        // one.
         if (_time.GetElapsedTime(_releasedAt) >= ReleaseInterval) await ReleaseAsync(_pumps.Except(due), cancel);
         Array.Sort(due, (a, b) => a.NextAt.CompareTo(b.NextAt));
         for (var i = 0; i < due.Length; i++)
@@ -114,7 +115,7 @@ internal sealed class JournalFollower(
     private async ValueTask<bool> TryArrangeAsync(CancellationToken cancel)
     {
         var sequences = setting.Hangs.Watch(journal.ListSequences);
-        // An empty folder proves nothing: it may be a mount point.
+        // Keep the current readers if nothing changed, or if the folder is empty, as an unmounted volume would be.
         if (sequences == _arranged || sequences.Count == 0) return true;
         if (!_isLoaded)
         {

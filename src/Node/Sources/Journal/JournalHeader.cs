@@ -27,7 +27,8 @@ internal sealed record JournalHeader(
         if (handle is null) return null;
         var facts = FileFacts.Of(handle);
         var bytes = new byte[Bytes];
-        // journald may just be creating the file. It then counts as one without entries.
+        // A file that is shorter than a header may be one that journald is just creating. It counts as having no
+        // entries.
         var isWritten = facts.Kind == FileKind.Regular && RandomAccess.Read(handle, bytes, 0) == Bytes;
         if (isWritten && !bytes.AsSpan().StartsWith("LPKSHHRH"u8))
             return new(path, facts.Identity, "", long.MaxValue, 0, 0, 0, facts.Modified / 1000);

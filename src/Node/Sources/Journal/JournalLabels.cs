@@ -11,7 +11,8 @@ namespace Weir.Node.Sources.Journal;
 /// fields are skipped by name. Not thread-safe.</remarks>
 internal sealed class JournalLabels
 {
-    /// <summary>Maximum number of cached combinations. The cache is cleared when it is full.</summary>
+    /// <summary>Maximum number of field combinations whose resulting labels are cached. The cache is cleared when it is
+    /// full.</summary>
     public const int CombinationsMax = 10_000;
 
     /// <summary>Maximum length of a cache key. Without it, rules that use the message would fill the memory.</summary>

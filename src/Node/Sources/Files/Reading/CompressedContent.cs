@@ -44,7 +44,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         var total = 0;
         for (;;)
         {
-            // Copy the requested bytes that are in the window, then decompress more into it.
+            // Copy the requested bytes that are already in the ring buffer of decompressed data, then decompress more.
             while (total < destination.Length && offset + total < _end)
             {
                 var at = (int)((offset + total) % _window.Length);
@@ -103,7 +103,8 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     private void Decompress()
     {
         var at = (int)(_end % _window.Length);
-        // Overwrite at most a quarter of the window, so that one whole read (just over 256 KiB) stays in it.
+        // Decompress at most a quarter of the ring buffer at a time, so that all bytes of the reader's last request
+        // (just over 256 KiB) stay available.
         var length = Math.Min(_window.Length - at, WindowBytes / 4);
         try
         {
@@ -114,7 +115,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         }
         catch (InvalidDataException)
         {
-            // Decompression is retried when the file changes.
+            // Record the damage, which ends the content here. Decompression is retried when the file changes.
             Damage = _source!.PaddingReads > 0 ? FileFaults.ArchiveTruncated : FileFaults.ArchiveCorrupt;
         }
     }
@@ -130,8 +131,8 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         return 0;
     }
 
-    /// <summary>Reads a file sequentially from its start. It uses positional reads, because the generation owns the
-    /// descriptor.</summary>
+    /// <summary>Reads a file sequentially from its start. It uses positional reads, because it shares the file
+    /// descriptor and must not move its offset.</summary>
     /// <param name="isPadded">Whether one zero byte is appended to the file's content.</param>
     private sealed class HandleStream(SafeFileHandle file, bool isPadded) : SequentialStream
     {

@@ -15,7 +15,8 @@ internal sealed record FileFamilies(
     ];
 }
 
-/// <summary>The series of one path. Those of rare events are created at the first event.</summary>
+/// <summary>The metrics of one tailed path. The series for rare events, such as truncations, are created at the first
+/// event.</summary>
 internal sealed class FileCounters(FileFamilies families, string[] labelValues)
 {
     public Metric ReadBytes { get; } = families.ReadBytes.GetOrAdd(labelValues);
@@ -44,7 +45,7 @@ internal sealed class FileCounters(FileFamilies families, string[] labelValues)
     /// <summary>The invalid bytes that this tail has replaced.</summary>
     public long InvalidBytes { get; private set; }
 
-    // A file can have such bytes in every line, so these two are looked up only once.
+    // These two series are cached after the first lookup, because every line of a file can have NUL or invalid bytes.
     private Metric ZeroBytesSeries => field ??= families.ZeroBytes.GetOrAdd(labelValues);
 
     private Metric InvalidBytesSeries => field ??= families.InvalidBytes.GetOrAdd(labelValues);

@@ -46,14 +46,17 @@ internal readonly record struct FilePlace(
     public const int TailBytesMax = 64;
     public const int MarkBytes = 64;
 
-    /// <summary>The tolerance for file times, in nanoseconds. A file that ended this long before the newest one began
-    /// counts as read by its time alone. Younger files need a position for that.</summary>
+    /// <summary>The tolerance for comparing file times: one minute, in nanoseconds. A rotated file whose last write is
+    /// at least this long before the newest file began is known to be read from its time alone. For a younger file, a
+    /// stored position must show that.</summary>
     public const long TimesMargin = 60_000_000_000;
 
-    /// <summary>Maximum number of marks. The last one is at 2 EiB.</summary>
+    /// <summary>Maximum number of <see cref="Marks"/>, the checksums at offsets 64, 128, 256 and so on. The last is at
+    /// 2 EiB.</summary>
     public const int MarksMax = 56;
 
-    /// <summary>How far past an offset the tail checksum is searched for: twice as much as <c>stage.multiline</c>
+    /// <summary>How many bytes past a stored offset are searched for the <see cref="Tail"/> checksum. The offset lags
+    /// behind the checksum while a stage holds lines, and this is twice the most that <c>stage.multiline</c>
     /// holds.</summary>
     private const long HeldBytesMax = 16 * 1024 * 1024;
 
@@ -65,12 +68,13 @@ internal readonly record struct FilePlace(
     private const string Open = "open";
     private const string Done = "done";
     private const int Fields = 12;
-    private const int CharsTypical = 128; // without the marks
+    private const int CharsTypical = 128; // typical length of Format's result, not counting Marks
 
     /// <summary>Serializes this value for a position's context.</summary>
     public string Format()
     {
-        // Not Convert.ToHexString: its vector code is emulated in the native build, and this runs for every batch.
+        // Encode the marks as hex by hand. This runs for every batch, and Convert.ToHexString's vector code is emulated
+        // in the native build.
         const string digits = "0123456789abcdef";
         var bytes = MemoryMarshal.AsBytes(Marks.Span);
         Span<char> marks = stackalloc char[2 * bytes.Length];
@@ -82,7 +86,7 @@ internal readonly record struct FilePlace(
             + $" {MarksPrefix}{marks} {(IsDone ? Done : Open)}");
     }
 
-    /// <summary>Returns the offset at which a mark's bytes end.</summary>
+    /// <summary>Returns the file offset at which the range covered by the checksum <c>Marks[mark]</c> ends.</summary>
     public static long MarkEnd(int mark) => (long)MarkBytes << mark;
 
     /// <summary>Whether a file contains the bytes that were read up to a stored offset.</summary>
@@ -137,7 +141,8 @@ internal readonly record struct FilePlace(
         return true;
     }
 
-    /// <summary>Compares the head and the marks that lie within a length.</summary>
+    /// <summary>Whether a file's first <paramref name="length"/> bytes match the checksums <see cref="Head"/> and
+    /// <see cref="Marks"/>. Checksums that reach beyond that length are ignored.</summary>
     public bool HasStart(IFileContent content, long length)
     {
         Span<byte> bytes = stackalloc byte[HeadBytesMax];
@@ -154,13 +159,15 @@ internal readonly record struct FilePlace(
     private bool HasTailAt(IFileContent content, long offset) =>
         Same(content, stackalloc byte[Tail.Length], offset - Tail.Length, Tail);
 
-    /// <summary>Searches for the tail checksum after the start of a line. Its exact offset is not stored, but lies
-    /// between the last mark and the next.</summary>
+    /// <summary>Searches for the bytes of the <see cref="Tail"/> checksum after <paramref name="offset"/>, which must
+    /// be the start of a line. Their exact place is not stored, but they end between the last of the
+    /// <see cref="Marks"/> and the next power of two.</summary>
     private bool HasTailBehind(IFileContent content, long offset)
     {
-        if (Head.Length < HeadBytesMax) return Head.Length > offset; // the head is all that was read
+        // Fewer than HeadBytesMax bytes were read, so the head checksum already covers all of them.
+        if (Head.Length < HeadBytesMax) return Head.Length > offset;
         Span<byte> bytes = stackalloc byte[HeadBytesMax];
-        // A line feed of UTF-16 may end with a zero byte.
+        // Check that a line starts at the offset. The byte before it is a line feed, or zero in UTF-16LE.
         if (offset > TextFormat.MarkBytesMax
             && (content.Read(bytes[..1], offset - 1) == 0 || bytes[0] is not ((byte)'\n' or 0))) return false;
         var first = Math.Max(offset, Marks.IsEmpty ? HeadBytesMax : MarkEnd(Marks.Length - 1)) - Tail.Length;

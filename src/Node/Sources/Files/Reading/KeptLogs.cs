@@ -8,10 +8,11 @@ namespace Weir.Node.Sources.Files.Reading;
 /// at its path, so relabeling rules decide as usual whether it is read. Thread-safe.</summary>
 internal sealed class KeptLogs
 {
-    /// <summary>Twice as long as a discovery waits for a pod's address.</summary>
+    /// <summary>How long a log is held open: twice as long as discovery waits for a pod's IP address.</summary>
     public static readonly TimeSpan KeepTime = TimeSpan.FromMinutes(2);
 
-    /// <summary>Several containers for each of the 110 pods that a node has by default.</summary>
+    /// <summary>Maximum number of logs held open. This allows several containers for each of the 110 pods that a
+    /// Kubernetes node runs at most by default.</summary>
     private const int FilesMax = 1024;
 
     private readonly Lock _gate = new();
@@ -28,7 +29,7 @@ internal sealed class KeptLogs
         lock (_gate)
         {
             if (_files.GetValueOrDefault(path)?.Identity == facts.Identity || _files.Count >= FilesMax) return;
-            // The source that reads the log reports why it cannot be opened.
+            // Ignore a failure to open the log. The source that reads it will report the reason.
             if (NativeFile.TryOpen(path, out _) is not { } handle) return;
             Release(path);
             var timer = time.CreateTimer(_ => Release(path), null, KeepTime, Timeout.InfiniteTimeSpan);
@@ -49,7 +50,8 @@ internal sealed class KeptLogs
         }
     }
 
-    /// <summary>Lists the names in a folder that lead to deleted logs. The folder may be deleted too.</summary>
+    /// <summary>Lists the entries of a folder that are deleted logs held open here, or subfolders that contain such
+    /// logs. The folder itself may be deleted too.</summary>
     public List<(string Name, bool IsFolder)> List(string folder)
     {
         if (_isEmpty) return [];
@@ -72,7 +74,8 @@ internal sealed class KeptLogs
         {
             if (FindDeleted(path) is { } handle) facts = FileFacts.Of(handle);
             else if (List(path).Count == 0) return false;
-            // Each folder needs its own identity, or the glob walker would suspect a symlink loop.
+            // Make up an inode number that differs from those of the parent folders, or the glob walker would suspect a
+            // symlink loop.
             else facts = facts with { Kind = FileKind.Directory, Identity = new(0, (ulong)path.Length) };
             return true;
         }

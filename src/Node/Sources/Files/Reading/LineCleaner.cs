@@ -8,7 +8,7 @@ namespace Weir.Node.Sources.Files.Reading;
 /// <summary>Removes NUL bytes from lines, and replaces invalid UTF-8. Few batches need this.</summary>
 internal sealed class LineCleaner(FileCounters counters)
 {
-    // U+FFFD takes three bytes, and may replace a single one.
+    // The maximum growth of a line, as a factor: one invalid byte becomes U+FFFD, which takes three bytes.
     private const int GrowthMax = 3;
 
     /// <param name="bytes">The buffer that contains the batch's lines. It is checked as a whole first, which is

@@ -52,7 +52,8 @@ internal sealed class LineDecoder(FileCounters counters)
     {
         if (text.Contains(Replacement))
         {
-            // The file itself may contain U+FFFD. A decoder that skips invalid bytes keeps only those.
+            // Count the invalid bytes by decoding again without replacements, and comparing the lengths. Counting
+            // U+FFFD would be wrong, because the file itself may contain that character.
             if (_skipping?.CodePage != format.Encoding!.CodePage)
             {
                 _skipping = (Encoding)format.Encoding.Clone();

@@ -6,7 +6,8 @@ namespace Weir.Node.Sources.Files.Reading;
 /// <summary>The port through which logs are listed, examined and read. Tests add delays and errors here.</summary>
 internal class LogFileSystem
 {
-    /// <summary>Descriptors that log files leave to sockets, the spool and folder listings.</summary>
+    /// <summary>Maximum number of file descriptors that are not used for log files, so that they remain for sockets,
+    /// the spool and folder listings.</summary>
     private const int ReservedMax = 128;
 
     public static LogFileSystem Default { get; } = new();
@@ -55,7 +56,8 @@ internal class LogFileSystem
         error = 0;
         var limit = DescriptorsMax;
         var reserved = Math.Min(ReservedMax, limit / 4) / (isRotation ? 2 : 1);
-        // The kernel returns the lowest free descriptor, so all below it are in use.
+        // Keep the file open only if enough descriptors remain. The kernel returns the lowest free descriptor, so its
+        // number tells how many are in use.
         if (handle.DangerousGetHandle() < limit - reserved) return handle;
         handle.Dispose();
         error = LibC.ErrorFilesOpenByProcess;

@@ -11,7 +11,8 @@ internal static class Shredding
 
     public static bool IsShredded(IFileContent content, long size, TextFormat configured)
     {
-        // shred fills the last block, but first overwrites a small file at its exact size.
+        // shred usually pads a file to a whole block, but first overwrites a small file at its exact size. An unpadded
+        // file that ends with a line feed is taken for a normal log.
         var isPadded = size % SectorBytes == 0;
         Span<byte> head = stackalloc byte[SectorBytes];
         if (!isPadded && content.Read(head[..1], size - 1) == 1 && head[0] == '\n') return false;
@@ -22,7 +23,8 @@ internal static class Shredding
         return format.Encoding is null && IsRandom(head);
     }
 
-    /// <summary>Half of all random bytes are not ASCII, and a tenth are control codes that text does not use.</summary>
+    /// <summary>Whether the bytes look random. In random data, half of the bytes are not ASCII, and a tenth are control
+    /// codes that text does not use.</summary>
     private static bool IsRandom(ReadOnlySpan<byte> bytes)
     {
         var (high, control) = (0, 0);

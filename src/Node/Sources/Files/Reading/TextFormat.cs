@@ -113,7 +113,7 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
     /// <summary>The longest piece of a line that stays within <paramref name="bytesMax"/> as UTF-8.</summary>
     public int PieceBytesMax(int bytesMax) => UnitBytes switch
     {
-        1 => bytesMax / 3, // a byte of a code page may be a character of three bytes
+        1 => bytesMax / 3, // one byte of a code page can become three bytes of UTF-8
         2 => bytesMax / 3 * 2,
         _ => bytesMax,
     };
@@ -127,7 +127,8 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         if (UnitBytes == 4) return length;
         if (Encoding is not null)
         {
-            // A decoder that is not flushed leaves an incomplete last character out of its count.
+            // Move the cut back to a character boundary. An incomplete last character shows as a lower count from a
+            // decoder that is not flushed.
             var (decoder, end) = (Encoding.GetDecoder(), length);
             while (length - end < 3
                 && decoder.GetCharCount(line[..end], flush: false) != Encoding.GetCharCount(line[..end])) end--;

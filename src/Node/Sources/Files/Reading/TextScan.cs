@@ -5,8 +5,8 @@ using System.Runtime.Intrinsics;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>The two scans that touch every byte of a file, 64 bytes per step. In a native build, .NET's own routines
-/// handle only 16.</summary>
+/// <summary>Vectorized versions of the two scans that touch every byte of a log file: finding line feeds, and checking
+/// for plain ASCII. They handle 64 bytes per step, where .NET's own routines handle 16 in a native build.</summary>
 internal static class TextScan
 {
     private const int Step = 64;
@@ -31,7 +31,7 @@ internal static class TextScan
     /// <summary>Whether the text is all ASCII, without NUL bytes.</summary>
     public static bool IsPlainAscii(ReadOnlySpan<byte> text)
     {
-        // As signed bytes, exactly the non-NUL ASCII characters are positive.
+        // Track the smallest byte, compared as signed. It stays positive only if all bytes are ASCII and none is NUL.
         var least = Vector128<sbyte>.One;
         var at = 0;
         for (; text.Length - at >= Step; at += Step)

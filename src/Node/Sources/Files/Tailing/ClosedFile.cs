@@ -6,8 +6,9 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// holds no disk space: the kernel removes it when the last process closes the deleted file.</summary>
 internal sealed class ClosedFile(TailedPath path, ReadPart read, long sequence, bool wasDeleted)
 {
-    /// <summary>inotify's events come up to 110 ms late, whatever the component's clock says. Until then, an event may
-    /// be that of a line that was read, and a deleted file cannot be opened to find out.</summary>
+    /// <summary>How long write events are ignored after a deleted file was closed. inotify's events arrive up to 110 ms
+    /// late in real time, so they may belong to lines that were already read. A deleted file cannot be reopened to
+    /// check.</summary>
     private static readonly TimeSpan EventDelayMax = TimeSpan.FromMilliseconds(300);
 
     private readonly long _closedAt = TimeProvider.System.GetTimestamp();
@@ -34,7 +35,7 @@ internal sealed class ClosedFile(TailedPath path, ReadPart read, long sequence, 
 
     public void NoteMiss() => Interlocked.Increment(ref _misses);
 
-    /// <summary>Called by inotify's thread.</summary>
+    /// <summary>Records an inotify event that shows a write to the closed file. Called on the inotify thread.</summary>
     /// <returns>True if this is the first write since <see cref="TakeWrite"/>.</returns>
     public bool TryNoteWrite(FileChange change) => change == FileChange.Content
         && (!wasDeleted || TimeProvider.System.GetElapsedTime(_closedAt) > EventDelayMax)

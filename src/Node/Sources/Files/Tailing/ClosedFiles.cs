@@ -16,24 +16,25 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
     /// oldest are removed first.</summary>
     public const int FilesMax = 1024;
 
-    /// <summary>The interval between searches for a file. One search can race with a rename, and inotify reports the
-    /// end of a watch late.</summary>
+    /// <summary>The interval between searches for a closed file that was written to. The search is repeated because it
+    /// can race with a rename, and because inotify reports a deletion late.</summary>
     public static readonly TimeSpan SearchPeriod = TimeSpan.FromSeconds(1);
 
     private const int MissesMin = 2;
 
-    /// <summary>A loss is shown for an hour, so an ongoing loss is counted again at this shorter interval.</summary>
+    /// <summary>How often the loss is counted again while an application keeps writing to a file that Weir cannot read.
+    /// This is shorter than the hour for which a loss is shown.</summary>
     private static readonly TimeSpan LossInterval = TimeSpan.FromMinutes(30);
 
-    /// <summary>How long a lost file must go without writes before its problem ends. If the file still has a name
-    /// elsewhere, its watch outlives the writer.</summary>
+    /// <summary>How long a closed file that Weir cannot find must go without writes before its problem ends. A timeout
+    /// is needed because the inotify watch of a renamed file remains after the writer has closed it.</summary>
     private static readonly TimeSpan QuietMin = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
     private readonly List<Entry> _entries = [];
 
-    /// <summary>Some written files are being searched for. Review them again after <see cref="SearchPeriod"/>.
-    /// </summary>
+    /// <summary>Whether tails are searching for closed files that were written to. If so, call <see cref="Review"/>
+    /// again after <see cref="SearchPeriod"/>.</summary>
     public bool IsSearching { get; private set; }
 
     /// <summary>Starts watching a finished file. Must be called before the generation's descriptor is closed.</summary>
@@ -52,7 +53,8 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
             if (_entries.Count > FilesMax) Remove(_entries.Find(one => one.WrittenAt is null) ?? entry);
         }
 
-        // A line may have come between the last read and the new watch.
+        // Check the size once more, because a line may have been written between the last read and the start of the
+        // watch.
         if (file.MeasureEnd(file.File.Size) > read.Offset && entry.File.TryNoteWrite(FileChange.Content)) wake.Pulse();
     }
 
@@ -95,7 +97,9 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
     private bool TryKeep(Entry entry)
     {
         var file = entry.File;
-        var exists = watches.IsActive(entry.Watch!); // first, so that a last write is not missed
+        // Check that the file still exists before checking for writes, so that a write just before a deletion is not
+        // missed.
+        var exists = watches.IsActive(entry.Watch!);
         var isWritten = file.TakeWrite();
         if (file.IsSettled) return false;
         if (isWritten && (entry.IsLost || entry.WrittenAt is null)) entry.WrittenAt = time.GetTimestamp();
@@ -109,7 +113,7 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
             entry.WrittenAt = null;
         }
         else if (file.WasDeleted) Lose(entry);
-        // the write was a line, or shred(1)
+        // The file was written to and then deleted. The write may have been a log line, or shred(1) overwriting it.
         else if (!exists) file.Path.Review(new(FileFate.Removed, WasBusy: true), file.Read);
         else if (file.Misses >= MissesMin && time.GetElapsedTime(writtenAt) >= SearchPeriod)
         {

@@ -4,7 +4,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// still writes to the original, which then becomes a generation of its own.</summary>
 internal sealed class CopiedOriginal(TailedPath path, Generations files) : IDisposable
 {
-    private Generation? _rest; // has no stored position yet, so a restart will not report it as lost
+    // The deleted original. It has no stored position yet, so a restart will not report it as lost.
+    private Generation? _rest;
 
     /// <summary>Takes ownership of the file, unless it throws.</summary>
     /// <param name="copiedBytes">The number of leading bytes that are read from the copy instead.</param>

@@ -43,7 +43,8 @@ internal static class EqualBeginning
     private static bool IsSameFile(in FileFacts file, long length, in FilePlace old)
     {
         if (file.Size == length && IdentityRules.IsSameTime(file.Modified, old.Modified)) return true;
-        // Device numbers can change at a boot, and some network file systems renumber their inodes too.
+        // Compare inode numbers and creation times. Device numbers can change at a reboot, and some network file
+        // systems then renumber their inodes too.
         var isSameInode = file.Identity.Inode == old.Identity.Inode;
         if (file.Born == 0 || old.Born == 0) return isSameInode;
         return file.Born == old.Born && (isSameInode || file.Identity.Device != old.Identity.Device);

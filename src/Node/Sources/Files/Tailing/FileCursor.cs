@@ -11,8 +11,8 @@ internal sealed class FileCursor(OpenedFile file)
 {
     private const int ZerosBytes = 64 * 1024;
 
-    /// <summary>Nanoseconds without a write after which a program may have started its log again from the
-    /// beginning.</summary>
+    /// <summary>If a file is written to after a pause of at least this many nanoseconds, its first bytes are compared
+    /// again, because a program may have restarted the log from the beginning.</summary>
     private const long PauseMin = 5 * UnixNanoseconds.PerSecond;
 
     private readonly byte[] _tail = new byte[FilePlace.TailBytesMax];
@@ -35,7 +35,8 @@ internal sealed class FileCursor(OpenedFile file)
     /// <summary>As in <see cref="Checkpoint.ResumeBase"/>.</summary>
     public long ResumeBase { get; set; }
 
-    /// <summary>The resume offset by which stages identify the next line.</summary>
+    /// <summary>The offset by which stages identify the next line: <see cref="Offset"/> plus
+    /// <see cref="ResumeBase"/>.</summary>
     public long Resume => ResumeBase + Offset;
 
     /// <summary>The number of unread bytes. Negative if the file is now shorter than the offset.</summary>
@@ -60,15 +61,15 @@ internal sealed class FileCursor(OpenedFile file)
         : new(File.Identity, File.Facts.Born, _modified, _head, Fingerprint.Of(Tail), started, isDone,
             _marks.AsMemory(0, _markCount));
 
-    /// <summary>Marks the file as cut, and keeps the stored checksums and time. The file's current ones would make its
-    /// new lines look read.</summary>
+    /// <summary>Records that the file has lost bytes before the read offset. Its position keeps the stored checksums
+    /// and modification time, because the current ones would make the file's new lines look already read.</summary>
     public void NoteCut(in FilePlace stored) => _beforeCut = stored;
 
     /// <summary>Moves to <paramref name="offset"/>, and recomputes the checksums from the file.</summary>
     public void Seek(long offset)
     {
         _beforeCut = null;
-        // In ascending order, so that an archive is decompressed once.
+        // Read the checksummed ranges in ascending order, so that an archive is decompressed only once.
         Span<byte> head = stackalloc byte[(int)Math.Min(offset, FilePlace.HeadBytesMax)];
         _head = Fingerprint.Of(head[..Content.Read(head, 0)]);
         Span<byte> before = stackalloc byte[FilePlace.MarkBytes];
@@ -85,10 +86,11 @@ internal sealed class FileCursor(OpenedFile file)
     {
         File.Refresh();
         if (!read.IsIn(File)) return false;
-        if (File.IsCompressed && Offset == read.Offset) return true; // each further check decompresses it again
+        // An archive needs no seek if the offset is unchanged. Each seek or further check would decompress it again.
+        if (File.IsCompressed && Offset == read.Offset) return true;
         Seek(read.Offset);
         File.Refresh();
-        return read.IsIn(File); // check that it was not truncated meanwhile
+        return read.IsIn(File); // check that the file was not truncated during the seek
     }
 
     /// <summary>Switches to a copy of the file, if the copy contains the bytes that were read.</summary>
@@ -98,7 +100,7 @@ internal sealed class FileCursor(OpenedFile file)
         if (!read.IsIn(copy)) return false;
         var moved = new FileCursor(copy);
         moved.Seek(read.Offset);
-        if (!copy.IsCompressed && !read.IsIn(copy)) return false; // it was overwritten in between
+        if (!copy.IsCompressed && !read.IsIn(copy)) return false; // the copy changed during the seek
         File = copy;
         Offset = read.Offset;
         _zerosEnd = 0;
@@ -124,7 +126,8 @@ internal sealed class FileCursor(OpenedFile file)
     /// bytes that end there.</summary>
     public void Advance(long offset, ReadOnlySpan<byte> before)
     {
-        // Use the bytes that were read, because the file may have been truncated since.
+        // Compute the checksums from the bytes that were read, and not from the file, which may have been truncated
+        // since.
         var more = before[^(int)(offset - Offset)..];
         _head = _head.Append(more[..Math.Min(more.Length, FilePlace.HeadBytesMax - _head.Length)]);
         var kept = before.Length > FilePlace.TailBytesMax ? before[^FilePlace.TailBytesMax..] : before;
@@ -142,7 +145,7 @@ internal sealed class FileCursor(OpenedFile file)
     /// <summary>Sets the final offset of a file whose content is gone. The checksums are not updated.</summary>
     public void StopAt(long offset) => Offset = offset;
 
-    /// <summary>The file is read again from its start.</summary>
+    /// <summary>Resets the offset and the checksums, so that the file is read again from its start.</summary>
     public void Rewind()
     {
         Offset = 0;
@@ -167,8 +170,9 @@ internal sealed class FileCursor(OpenedFile file)
         return true;
     }
 
-    /// <summary>Whether the file's first bytes have changed after a pause in writing. Each read compares only the bytes
-    /// before the offset, which may be the same in every run of a job.</summary>
+    /// <summary>Whether the file was rewritten from its start after a pause in writing, judged by its first bytes. A
+    /// normal read compares only the last bytes before the offset, which may be the same in every run of a
+    /// job.</summary>
     public bool IsBegunAnew() => Math.Abs(File.Facts.Modified - _modified) >= PauseMin && !HasSameHead();
 
     /// <summary>Determines the encoding, and skips a byte order mark.</summary>

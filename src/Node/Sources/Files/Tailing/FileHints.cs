@@ -16,7 +16,8 @@ internal sealed class FileHints(TailedPath path, Generations files)
 
     private long Now => path.Setting.Time.GetTimestamp();
 
-    /// <summary>Called before the tail waits.</summary>
+    /// <summary>Updates the hint that is shown for the path. Called when the tail has caught up, before it
+    /// waits.</summary>
     public void Update()
     {
         ReportDamage();
@@ -45,7 +46,8 @@ internal sealed class FileHints(TailedPath path, Generations files)
     private Fault? FindEncodingHint(Generation? file)
     {
         var (invalid, zeros) = (path.Counters.InvalidBytes, path.Counters.ZeroBytes);
-        // Every other byte of Latin text in UTF-16 is zero. A hole in a file is not followed by more zeros.
+        // Suspect UTF-16 if the last bytes read have scattered NUL bytes: every other byte of Latin text in UTF-16 is
+        // zero. A run of three NUL bytes suggests a hole in the file instead.
         if (zeros > _zeroBytes && file is { Cursor.Format.UnitBytes: 1 } && file.Cursor.Tail.Count("\0"u8) > 1
             && file.Cursor.Tail.IndexOf("\0\0\0"u8) < 0) _encoding = (FileFaults.Utf16.Create(), Now);
         else if (invalid > _invalidBytes)
@@ -65,7 +67,8 @@ internal sealed class FileHints(TailedPath path, Generations files)
             _waiting = (file, file.Cursor.Offset, Now);
         else if (path.IsOver(_timings.LineEndPatience, since))
         {
-            // Zero bytes are space that the writer has preallocated.
+            // If only zero bytes follow, no incomplete line is waiting. They are space that the writer has
+            // preallocated.
             Span<byte> next = stackalloc byte[sizeof(uint)];
             return next[..file.Cursor.Read(next, offset)].ContainsAnyExcept((byte)0);
         }

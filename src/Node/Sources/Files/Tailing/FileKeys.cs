@@ -4,9 +4,9 @@ using Weir.Protocol.Batches;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Keys of positions: <c>path@slot@sequence</c>.</summary>
-/// <remarks>Each generation of a path has its own position, so that an old file can be finished while the new one is
-/// read. The sequence orders the generations. Labels are not part of the key, so changing a label does not cause a file
-/// to be read again.</remarks>
+/// <remarks>Each generation of a path, that is, its current file and each rotated one, has its own position, so that an
+/// old file can be finished while the new one is read. The sequence number orders the generations. Labels are not part
+/// of the key, so changing a label does not cause a file to be read again.</remarks>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal static class FileKeys
 {

@@ -13,9 +13,10 @@ internal sealed class FileRecovery(
     private readonly TargetPaths _targets = path.Setting.Targets;
     private readonly long _startedAt = path.Setting.Time.GetTimestamp();
     private readonly List<Known> _known = [.. Parse(positions).OrderBy(known => known.Sequence)];
-    private readonly List<(Known Known, OpenedFile File)> _found = []; // files that contain all that was read
+    // the files found, each with all bytes read before
+    private readonly List<(Known Known, OpenedFile File)> _found = [];
     private readonly List<Missing> _missing = [];
-    private bool _awaitsPath; // neither the file nor a rotated one was there
+    private bool _awaitsPath; // True if the last search found neither the file at the path nor a rotated one.
 
     /// <summary>Opens the files of the positions, oldest first.</summary>
     /// <returns>False if a file cannot be examined yet. The path then reports the reason, and its positions are
@@ -28,7 +29,8 @@ internal sealed class FileRecovery(
         }
         catch (IOException failed)
         {
-            // The component's loop makes the first attempt, and one bad file must not stop the others.
+            // Report the error and let the tail retry later. The first attempt runs on the component's loop, where an
+            // exception for one file would stop all others.
             Reset();
             path.ReportObstacle(FileErrors.ToFault(failed));
             return false;
@@ -55,8 +57,8 @@ internal sealed class FileRecovery(
         return obstacle is null;
     }
 
-    /// <summary>The path is no target any more. If it does not exist either, reports the files that were not found.
-    /// </summary>
+    /// <summary>Gives up the recovery because the path is no longer a target. If the path does not exist either,
+    /// reports the files that were not found as possibly lost.</summary>
     public void Abandon()
     {
         if (!path.FileSystem.IsMissing(path.Name)) return;
@@ -65,7 +67,8 @@ internal sealed class FileRecovery(
         {
             var fate = hasNeighbours || IsMounted(one.Read) ? FileFate.Removed : FileFate.Unmounted;
             path.Review(Describe(one, fate), one.Read);
-            // An empty folder may be a mount point, and the file may return.
+            // Mark the position as done only if the folder has other files. An empty folder may be an unmounted volume,
+            // and the file may return.
             if (hasNeighbours) one.Read.MarkDone(path.Setting.Positions);
         }
     }
@@ -108,22 +111,23 @@ internal sealed class FileRecovery(
         }
     }
 
-    /// <summary>Whether a file was overwritten after it was found. It may now be the copy of a later
-    /// generation.</summary>
+    /// <summary>Whether a file was overwritten after this search found it. The search must then be repeated, because
+    /// the file may now be the copy of a later generation.</summary>
     private bool IsOvertaken() => _found.Exists(one =>
     {
         one.File.Refresh();
         return !one.File.IsCompressed && !one.Known.Read.IsIn(one.File);
     });
 
-    /// <summary>Tries the path, then the inode under any name, then copies, then a file that lost its end. Repeats the
-    /// search while files are being renamed.</summary>
+    /// <summary>Searches for the file of a stored position: at the path, then by its inode under any name, then as a
+    /// copy, and last as a file that lost its end. Repeats the search while files are being renamed.</summary>
     private bool TryFind(Known known, bool isLatest, out List<Sibling> siblings)
     {
         siblings = folder.ListCurrent();
         if (isLatest && TryResume(siblings, known, FileVerdict.Same)) return true;
         if (path.IsArchive) return false;
-        // Related names first. They nearly always suffice, and the folder may have thousands of others.
+        // Search the names that look like rotations of the log first. That nearly always suffices, and the folder may
+        // have thousands of other files.
         var inode = known.Read.Place.Identity;
         if (TryResumeAmong(folder.List(NameScope.Related, inode), known, isLatest)) return true;
         siblings = folder.List(NameScope.All, inode);
@@ -172,7 +176,8 @@ internal sealed class FileRecovery(
             if (evidence.IsOtherTarget && wanted == FileVerdict.CutShort) continue;
             if (evidence.IsOtherTarget && (path.IsRetiring || _targets.Knows(evidence.File.Path, evidence.File.Facts)))
             {
-                files.Finished.Add(known.Read, known.Sequence, isGone: false); // that target continues the file
+                // The file is now another target, whose tail continues reading it.
+                files.Finished.Add(known.Read, known.Sequence, isGone: false);
                 return true;
             }
 
@@ -198,7 +203,7 @@ internal sealed class FileRecovery(
     private Generation Resume(OpenedFile opened, Known known)
     {
         var file = files.Create(opened);
-        files.Add(file); // first, so that it is closed after an error
+        files.Add(file); // add it first, so that it is closed if Recover throws
         file.Recover(known.Read, known.Sequence);
         file.Seen = FindSighting(known);
         if (known.Read.Offset == 0 && !known.Read.IsAllOf(opened.Facts)) folder.TryFindOldFolder(known.Read);
@@ -208,10 +213,10 @@ internal sealed class FileRecovery(
     /// <returns>The reason to keep waiting for the position's file, or null to give the file up.</returns>
     private Fault? FindObstacle(Missing missing)
     {
-        // The volume may not be mounted yet.
+        // If neither the log nor a rotated file exists, keep waiting, because the volume may not be mounted yet.
         _awaitsPath = files.Count == 0 && missing.Siblings.TrueForAll(file => file.Kinship < Kinship.Rotated);
         if (_awaitsPath) return FileErrors.ToFault(LibC.ErrorNotFound);
-        // A rotated file must not hold up the current one for ever.
+        // Wait only for a limited time for an unreadable rotated file, because it blocks reading of the current one.
         var isPatient = !path.IsOver(path.Setting.Timings.UnreadablePatience, _startedAt)
             && LossRules.Decide(missing.Evidence) != LossVerdict.None;
         foreach (var file in missing.Verdicts[FileVerdict.Unreadable])
@@ -235,7 +240,8 @@ internal sealed class FileRecovery(
 
     private LossEvidence Describe(Known known, FileFate fate) => new(fate, WasStopped: true)
     {
-        // A rollout stops Weir's other pods together with the agent, and the kubelet deletes their last lines.
+        // For Weir's own pods, tolerate a small unread rest. A rollout stops them together with the agent, and the
+        // kubelet deletes their last lines.
         HadUnread = GetEnd(known) - known.Read.Offset
             > (KubeletLog.IsOfWeir(path.Name) ? KubeletLog.StopLogBytesMax : 0),
         IsOfWeir = KubeletLog.IsOfWeir(path.Name),
@@ -249,7 +255,8 @@ internal sealed class FileRecovery(
         var rest = siblings.Exists(file => read.IsAllOf(file.Facts) && file.Facts.Size == read.Offset)
             ? FileRest.Unchanged : folder.FindRest(verdicts);
         if (FindSighting(known) is { } seen) rest = folder.FindRest(seen, read);
-        // Without a fingerprint its archive cannot be recognised. The survey finds it as an unseen file.
+        // A position at offset 0 has no checksums to match an archive by. Assume that an archive with a fitting time
+        // has the lines: the search for rotated files will read it from its start.
         else if (read.Offset == 0 && rotated.Exists(file => file.IsCompressed
             && (IdentityRules.IsSameTime(file.Facts.Modified, read.Place.Modified)
                 || (file.Format is not null && file.Facts.Modified > read.Place.Modified)))) rest = FileRest.Found;
@@ -301,7 +308,7 @@ internal sealed class FileRecovery(
     private sealed record Missing(
         Known Known, List<Sibling> Siblings, ILookup<FileVerdict, Sibling> Verdicts, LossEvidence Evidence);
 
-    /// <summary>A position from before this start.</summary>
+    /// <summary>A stored position from before this start, with the sequence number of its generation.</summary>
     private sealed record Known(ReadPart Read, long Sequence)
     {
         public bool IsInSameFile(Known other) =>

@@ -40,11 +40,13 @@ internal sealed class FinishedFiles(ISourcePositions positions, FormerFiles form
 
     public bool HasOriginalOf(OpenedFile copy) => _files.Exists(one => one.Read.IsCopiedTo(copy));
 
-    /// <summary>Forgets files that are old enough to count as read by their times alone.</summary>
+    /// <summary>Forgets finished files whose modification time is so old that they cannot be mistaken for unread files,
+    /// even without a position.</summary>
     /// <param name="newest">The newest generation that a restart would know of.</param>
     public void Prune(Generation newest)
     {
-        // The archive of the last file with lines may look younger than an empty successor.
+        // Until the newest generation has a stored offset above 0, keep the last file that had lines. Its archive may
+        // look younger than the empty successor, and would be read again.
         var kept = positions.Find(newest.Key)?.Offset > 0
             ? null : _files.Where(one => one.Read.Offset > 0).Max(one => (long?)one.Sequence);
         Forget(one => one.Sequence < newest.Sequence && one.Sequence != kept

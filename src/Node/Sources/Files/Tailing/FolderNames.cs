@@ -16,8 +16,8 @@ internal sealed class FolderNames(
     /// <summary>Listings with fewer names than this are not shared.</summary>
     public const int SharedNamesMin = 200;
 
-    // A change updates a folder's time only when the file system's clock has ticked. A tick is up to 10 ms, or 2 s on
-    // file systems without fractional seconds.
+    // How old a folder's change time must be before its listing is cached. A change updates that time only if the file
+    // system's clock has ticked, which takes up to 10 ms, or 2 s without fractional seconds.
     private const long FineStep = 50 * UnixNanoseconds.PerMillisecond;
     private const long CoarseStep = 3 * UnixNanoseconds.PerSecond;
 
@@ -72,7 +72,7 @@ internal sealed class FolderNames(
     [
         .. paths.Where(path => !IsClaimed(path))
             .Select(path => (Path: path, Facts: FileSystem.TryStat(path, out var facts, out _) ? facts : default))
-            // if stat failed, try to list it
+            // Include entries whose stat failed, because they may be folders.
             .Where(one => one.Facts.Kind == FileKind.Directory || one.Facts == default)
             .OrderByDescending(one => one.Facts.Modified).Select(one => one.Path),
     ];

@@ -6,8 +6,9 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <c>current</c> link at an earlier release.</summary>
 internal sealed class FormerFiles(TailedPath path)
 {
-    /// <summary>Deploy tools keep five to ten releases by default. The limit applies to the newest files, and again to
-    /// those of earlier folders, so that rotations in the current release do not displace them.</summary>
+    /// <summary>Maximum number of positions kept in each of two groups: the newest files, and files that are older than
+    /// the current folder. Rotations in the current release thus do not displace earlier releases. Deploy tools keep
+    /// five to ten releases by default.</summary>
     public const int FilesMax = 16;
 
     private readonly SortedList<long, ReadPart> _files = [];
@@ -19,7 +20,8 @@ internal sealed class FormerFiles(TailedPath path)
     public void Add(in ReadPart read, long sequence)
     {
         var positions = path.Setting.Positions;
-        // Without a creation time, a new file that reuses the inode would be taken for this one.
+        // Keep only a position that identifies its file. Without a creation time, a new file that reuses the inode
+        // would be taken for the old one.
         var isRecognisable = read.Offset > 0 && read.Place.Born != 0;
         if (!isRecognisable || path.IsArchive || positions.Find(read.Position.Source) is null)
         {
@@ -40,7 +42,7 @@ internal sealed class FormerFiles(TailedPath path)
 
     private void Prune()
     {
-        // In the middle of a deploy there may be no folder, which proves nothing.
+        // If the folder is missing, as in the middle of a deploy, treat all files as belonging to earlier releases.
         var hasFolder = path.FileSystem.TryStat(Path.GetDirectoryName(path.Name) ?? "/", out var folder, out _);
         var kept = _files.Keys.Where(sequence => !hasFolder || _files[sequence].Place.Born < folder.Born)
             .TakeLast(FilesMax).ToHashSet();

@@ -23,11 +23,11 @@ internal enum ReadPhase : byte
 /// file.</remarks>
 internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePositions positions, long now) : IDisposable
 {
-    private readonly List<SourceKey> _superseded = []; // forgotten once this one's position is durable
+    private readonly List<SourceKey> _superseded = []; // older keys, removed once this position is durable
     private FileFacts _surveyed = file.Listed;
     private FileFacts _refreshed = file.Facts;
     private long _firstModified = file.Facts.Modified;
-    private long _keptAt = -1; // the offset of the last checkpoint that was made without lines
+    private long _keptAt = -1; // offset last stored by Keep, without a batch
     private bool _isDone;
     private (IFileSuccessor Tail, SourcePosition Position)? _successor;
     private Generation? _heir; // the next generation, once it has taken over the stages
@@ -70,7 +70,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// remembered.</summary>
     public bool IsDiscarded { get; private set; }
 
-    /// <summary>Its file was shredded under its own name. It is not read until the application writes to it.</summary>
+    /// <summary>Whether shred(1) overwrote the file at the path. It is not read until the application writes to
+    /// it.</summary>
     public bool BeganShredded { get; set; }
 
     /// <summary>A checksum of the file's content from while it waited for its first read. Once reading has begun, a
@@ -90,10 +91,10 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>The last read reached the end of the file.</summary>
     public bool IsAtEnd { get; private set; }
 
-    /// <summary>The file was seen with bytes that are not read yet.</summary>
+    /// <summary>Whether the file was seen to have bytes that have not been read yet.</summary>
     public bool HasBacklog { get; private set; }
 
-    /// <summary>The next generation has taken over its stages in this run.</summary>
+    /// <summary>Whether the next generation has taken over this generation's pipeline stages in this run.</summary>
     public bool HasHeir => _heir is not null;
 
     /// <summary>Whether this generation's stages hold lines of the previous generation.</summary>
@@ -108,7 +109,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>The order among the generations of a path, or 0 if the generation has no key yet.</summary>
     public long Sequence { get; private set; }
 
-    /// <summary>As in <see cref="FilePlace"/>.</summary>
+    /// <summary>The latest time at which the file can have appeared at the path, in Unix nanoseconds.</summary>
     public long Started { get; private set; }
 
     /// <summary>When the file was opened, as a <see cref="TimeProvider"/> timestamp.</summary>
@@ -146,7 +147,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         Enlist(read.Position.Source, sequence, read.Place.Started);
         Cursor.Seek(read.Offset);
         if (File.IsCompressed && read.Offset > 0) NoteRead(isAtEnd: !Cursor.HasMore());
-        File.Renew(); // a compressed file takes no memory until its turn comes
+        File.Renew(); // free the decompression buffers until the file is read
         Phase = ReadPhase.Resuming;
         IsReplaced = true; // until a check finds this file at the path
         NoteRewritten();
@@ -196,7 +197,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         Cursor.ContinueIn(copy);
         _firstModified = copy.Facts.Modified;
         NoteRead(isAtEnd: false);
-        if (!HoldsLines && Phase != ReadPhase.Resuming) Keep(); // not past lines that are still to be sent
+        // Store the position, unless it would pass lines that have not been sent yet.
+        if (!HoldsLines && Phase != ReadPhase.Resuming) Keep();
     }
 
     /// <summary>Flushes all lines of this generation that stages still hold.</summary>
@@ -232,7 +234,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public void NoteRewritten()
     {
         _firstModified = 0;
-        ForgetSurvey(); // there may be copies of its intermediate content
+        ForgetSurvey(); // copies of the earlier content may exist, so search again
     }
 
     /// <summary>Whether this is an unread rotated file that has changed since it was found. <c>cp</c> writes each new
@@ -296,7 +298,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public void Discard()
     {
         IsDiscarded = true;
-        _isDone = true; // so that the next start does not report it as lost
+        _isDone = true; // so that the next start does not report the file as lost
         if (Sequence != 0) Keep();
     }
 
@@ -335,7 +337,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>Whether the position is durable at the last line.</summary>
     public bool IsDurable()
     {
-        if (_keptAt != DurableTo) Keep(); // bytes may have been skipped after the last line
+        if (_keptAt != DurableTo) Keep(); // also store bytes skipped after the last line
         return _superseded.Count == 0 && positions.Find(Key)?.Offset == DurableTo;
     }
 

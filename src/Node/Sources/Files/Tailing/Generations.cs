@@ -21,7 +21,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     private SourcePosition? _handedOver;
     private long _sequence;
     private long _started;
-    private long _recoveredUntil; // the last write that a position from before this start had seen
+    private long _recoveredUntil; // The latest modification time in the positions that were stored before this start.
 
     public FinishedFiles Finished { get; } = new(path.Setting.Positions, new FormerFiles(path));
 
@@ -96,7 +96,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
             return new PathHistory(since, read.Place.Modified, Math.Max(read.Place.Modified, nextBorn));
         var facts = open.Refresh();
         var lastRead = Math.Min(facts.Modified, facts.Changed);
-        // Rotators compress the oldest file first: while this one is plain, all archives are older.
+        // Rotation tools compress the oldest file first. So while the last file read is still uncompressed, no archive
+        // can have unread lines.
         var compressedAfter = !open.IsCompressed && facts.Links > 0 ? long.MaxValue : Math.Max(lastRead, nextBorn);
         return new PathHistory(since, lastRead, compressedAfter, facts.Identity != named && facts.Changed < since);
     }
@@ -104,7 +105,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     /// <param name="named">The file that the path names now.</param>
     public FollowedFile FindFollowed(List<Sibling> siblings, FileIdentity named)
     {
-        // A survey comes before each read, and opens all generations that exist by then.
+        // Find the time before which all rotated files are known. The folder is searched before a file is first read,
+        // and that search opens all generations that exist by then.
         var seenUntil = Finished.All.Select(one => one.Read.Place.Modified)
             .Concat(_files.Where(file => !file.IsGone && file.Identity == named).Select(file => file.Born))
             .Append(_recoveredUntil).Max();
@@ -152,7 +154,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         Finished.Remove(sequence);
         var next = _files.FindIndex(other => other.Sequence > sequence || other == Current);
         _files.Insert(next < 0 ? _files.Count : next, file);
-        file.Keep(); // its position is marked as done, or was forgotten
+        file.Keep(); // store its position again: it was marked as done, or removed
         return file;
     }
 
@@ -171,7 +173,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         if (emptied.IsReplaced) next.Replace(Now);
         emptied.Replace(Now);
         _files.Insert(_files.Count - (next.IsReplaced && Current is not null ? 1 : 0), next);
-        // Under backpressure the truncation may be long ago, and further copies may have been made since.
+        // Date the new generation at the last read, not now. Under backpressure the truncation may be long ago, and
+        // copies that were made since must still count as unread.
         EnlistAll(startedMax: emptied.Read.Place.Modified);
     }
 
@@ -279,8 +282,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         _files.Clear();
     }
 
-    /// <summary>An archive's time may be that of its compression, so it goes before all plain files that still existed
-    /// then.</summary>
+    /// <summary>Sorts files from oldest to newest. An archive's modification time may be that of its compression, so an
+    /// archive is put before all plain files that still existed when it was created.</summary>
     private static void SortByAge(List<Generation> files)
     {
         files.Sort((a, b) => Siblings.CompareAge(a.File.Facts, b.File.Facts));

@@ -5,11 +5,12 @@ namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Finds out whether a file has grown while its next read is put off, so that a truncation in that time is
 /// known to have removed lines.</summary>
-/// <remarks>inotify reports writes and truncations alike, and a size alone may be that of the next content. So the
-/// probe also takes the checksum of the last bytes that were read.</remarks>
+/// <remarks>inotify reports writes and truncations alike, and a larger size may belong to new content after a
+/// truncation. So the probe also takes the checksum of the last bytes that were read.</remarks>
 internal sealed class GrowthProbe(SafeFileHandle handle, LogFileSystem fileSystem)
 {
-    /// <summary>One character in any encoding. Zero bytes are only reserved space.</summary>
+    /// <summary>How many bytes after the read offset are examined: one character in any encoding. If all are zero, they
+    /// are preallocated space and not growth.</summary>
     private const int NextBytes = 4;
 
     private long _readTo;
@@ -17,14 +18,15 @@ internal sealed class GrowthProbe(SafeFileHandle handle, LogFileSystem fileSyste
 
     public void NoteRead(long offset) => Volatile.Write(ref _readTo, offset);
 
-    /// <summary>The file has been truncated.</summary>
+    /// <summary>Forgets the read offset and any growth seen. Called when the file has been truncated.</summary>
     public void Reset()
     {
         NoteRead(0);
         _seen = null;
     }
 
-    /// <summary>Called by inotify's thread. Once it has seen growth, it does nothing until the next read.</summary>
+    /// <summary>Checks whether the file has bytes after the read offset. Called on the inotify thread. Once it has seen
+    /// growth, it does nothing until the next read.</summary>
     public void Look()
     {
         var offset = Volatile.Read(ref _readTo);
@@ -39,7 +41,7 @@ internal sealed class GrowthProbe(SafeFileHandle handle, LogFileSystem fileSyste
         }
         catch (IOException)
         {
-            NoteRead(0); // the tail's own read reports the error
+            NoteRead(0); // stop probing; the tail's own read reports the error
         }
     }
 

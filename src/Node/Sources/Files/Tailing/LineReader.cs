@@ -36,7 +36,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     private const int EntriesMax = 2048;
     private const int LineBytesTypical = 128;
 
-    // A window holds at most one line per this many bytes, so its entries take about as much memory as its text.
+    // One read yields at most one line per this many bytes of its buffer, so that the entries take about as much memory
+    // as the text.
     private const int BytesPerEntry = 32;
     private const int MemoryPerByte = 2;
     private const int WindowGrowth = 4;
@@ -68,7 +69,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             if (available < 0) return ReadOutcome.Truncated;
             if (available == 0) return file.IsStillIntact() ? ReadOutcome.Nothing : ReadOutcome.Truncated;
             if (file.IsBegunAnew()) return ReadOutcome.Truncated;
-            // In a preallocated file, the byte order mark may be written after the first check.
+            // At offset 0, detect the encoding again, because a preallocated file may get its byte order mark after the
+            // first check.
             if ((file.Format is null || file.Offset == 0) && !file.TryFindFormat(format, flush))
                 return ReadOutcome.Nothing;
             var unread = file.Tail.Length + file.Available;
@@ -87,15 +89,16 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         }
     }
 
-    /// <summary>Returns the window size for the longest line, its CR LF, and the overlap with the previous
-    /// read.</summary>
+    /// <summary>Returns the largest read buffer size: enough for the longest line, its CR LF, and the overlap with the
+    /// previous read.</summary>
     private static int GetWindowMax(FileCursor file) => file.Format!.EncodedLineBytesMax + FilePlace.TailBytesMax;
 
-    /// <summary>Reserves a full window. If waiting for one has not helped, because blocked files hold the memory,
-    /// reserves the smallest one that may hold the next line.</summary>
+    /// <summary>Reserves memory for a full-sized read buffer. If waiting for it has not helped, because blocked files
+    /// hold the memory, reserves the smallest buffer that may hold the next line.</summary>
     private bool TryReserveWindow(long unread, int windowMin, bool hasWaited, out int limit)
     {
-        // The limit also bounds the lines, so it stays close to the size that is reserved.
+        // Set the buffer limit to at most twice the unread bytes, unless the minimum is larger. The limit also caps the
+        // number of lines, so it must stay close to the memory that is reserved.
         limit = Math.Max(windowMin, (int)Math.Min(unread, WindowBytes / 2) * 2);
         if (TryReserve(limit, isOptional: true)) return true;
         if (hasWaited && TryReserve(limit = windowMin, isOptional: false)) return true;
@@ -137,7 +140,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         var timestamp = ArrivalTime.GetNext(_lastTimestamp, UnixNanoseconds.Of(time.GetUtcNow()));
         var linesMax = limit / BytesPerEntry;
         var plain = file.Format!.Encoding is null;
-        // Only a long window can hold a line over the limit together with its line feed.
+        // If the first line exceeds the length limit, leave it to Unfinished, which splits it. That is possible only if
+        // more bytes than the limit were read.
         var isLong = plain && window.Length > LineBytesMax + overlap && LineLength(window[overlap..]) > LineBytesMax;
         var consumed = isLong ? 0 : plain
             ? Split(batch, overlap, window.Length - overlap, file.Resume, labels, timestamp, linesMax)
@@ -149,7 +153,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             if (step != Step.Lines) return step;
         }
 
-        // Advance before cleaning, which may reallocate the buffer that the window points into.
+        // Advance the cursor before cleaning the lines. Cleaning may reallocate the batch's buffer, which "window"
+        // points into.
         _lastTimestamp = timestamp + batch.Count - 1;
         file.Advance(file.Offset + consumed, window[..(overlap + consumed)]);
         if (plain) _cleaner.Clean(batch, window.Slice(overlap, consumed));
@@ -205,7 +210,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         var plain = format.Encoding is null;
         if (format.IsTooLong(line))
         {
-            // A hole before a line does not count towards its length.
+            // Skip leading zero bytes, such as a sparse hole, so that they do not count towards the line's length.
             var text = line.IndexOfAnyExcept((byte)0);
             if (text < 0 || text >= format.UnitBytes) return SkipZeros(file, text < 0 ? line.Length : text);
             line = line[..format.PieceLength(line, plain ? LineBytesMax : format.PieceBytesMax(LineBytesMax))];
@@ -219,7 +224,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         return Step.Lines;
     }
 
-    /// <summary>Skips whole units only: the first character after the zeros may begin with a zero byte.</summary>
+    /// <summary>Skips zero bytes, rounded down to whole code units, because the first character after them may begin
+    /// with a zero byte.</summary>
     private Step SkipZeros(FileCursor file, long bytes)
     {
         bytes -= bytes % file.Format!.UnitBytes;
@@ -234,7 +240,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         Nothing,
         Truncated,
 
-        /// <summary>The window was too short for the line in it.</summary>
+        /// <summary>The next line does not fit into the read buffer. Read again with a larger one.</summary>
         Longer,
 
         /// <summary>Bytes were skipped. Read again from the new offset.</summary>

@@ -11,7 +11,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class LongerCopies(
     TailedPath path, TailWatch watch, Generations files, PathFolder folder, CopiedOriginal original)
 {
-    /// <summary>inotify reports only the path's own name, so the folder is polled for this long.</summary>
+    /// <summary>How long after a deletion the folder is polled for a copy under a rotated name. Polling is needed
+    /// because the inotify watch covers only the path's own name.</summary>
     private static readonly TimeSpan ArrivalTimeMax = TimeSpan.FromMinutes(10);
 
     private static readonly Backoff Polls = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10));
@@ -51,7 +52,8 @@ internal sealed class LongerCopies(
         if (deleted is not null && deleted.File == files.Newest && named != default && mayOpen(named)
             && !TrySearch(deleted, siblings, atPath: true)) return false;
 
-        // A plain fetch does not end the wait for the rest of an earlier file.
+        // Keep waiting for a copy of the deleted file unless reading has just continued at the path. If rsync merely
+        // replaced the current log with a longer copy, an earlier deleted file is still awaited.
         if (deleted is not null && deleted.File != files.Find(named.Identity)) _deleted = deleted;
         else if (deleted == _deleted) _deleted = null;
         return _deleted is null || TrySearch(_deleted, siblings, atPath: false);
@@ -73,7 +75,8 @@ internal sealed class LongerCopies(
             var sibling = evidence.File;
             if ((sibling.Path == path.Name) != atPath || deleted.Rejected.Contains(sibling.Facts)) continue;
             if ((evidence.IsKnownInode && !atPath) || evidence.IsOtherTarget) continue;
-            // Compressors preserve the modification time, so this archive has nothing new.
+            // Skip an archive with the deleted file's modification time. Compressors preserve that time, so it has no
+            // new lines.
             if (sibling.IsCompressed && IdentityRules.IsSameTime(sibling.Facts.Modified, whole.Place.Modified))
                 continue;
             var verdict = folder.Identify(evidence with { Sought = whole.Place }, Examine, out var opened);
@@ -93,7 +96,8 @@ internal sealed class LongerCopies(
 
         return true;
 
-        // A rotated name shows that a file is a copy. At the path itself, it may be a job's next report.
+        // Compares a candidate with the deleted file. Under a rotated name, equal bytes prove a copy. At the path
+        // itself, more evidence is needed, because a job may have written the same report again.
         ContentMatch Examine(OpenedFile copy)
         {
             var match = Compare(copy, file, whole, atPath);
@@ -114,13 +118,15 @@ internal sealed class LongerCopies(
 
     private ContentMatch Compare(OpenedFile copy, Generation file, in ReadPart whole, bool atPath)
     {
-        // A move to another disk keeps the modification time, which an equal report of a later run would not have.
+        // A copy must be longer than the deleted file, unless the file was moved to another disk. A move keeps the
+        // modification time, which an equal report from a later run would not have.
         var isMoved = atPath && copy.Facts.Modified == whole.Place.Modified && copy.Facts.Born != copy.Facts.Modified;
         var hasAll = whole.Place.EndsAt(copy.Content, copy.Facts.Size, whole.Offset)
             && (isMoved || copy.Content.Read(stackalloc byte[1], whole.Offset) > 0);
         if (!hasAll || (files.Contains(file) && !copy.StartsWith(file.File, whole.Offset)))
             return ContentMatch.Different;
-        // A job's next output may repeat the deleted one, and then this is a copy of that output.
+        // Reject the file if it matches a later generation. A job's next output may repeat the deleted file's lines,
+        // and the candidate is then a copy of that output.
         foreach (var later in files)
         {
             if (later.Sequence > file.Sequence && later.Read.Offset >= whole.Offset && later.Read.IsIn(copy))
@@ -136,7 +142,7 @@ internal sealed class LongerCopies(
         var isOpen = files.Contains(file);
         try
         {
-            copy.Renew(); // an archive takes no memory until its turn comes
+            copy.Renew(); // free an archive's decompression buffers until it is read
             if (isOpen) original.Watch(file.File, whole.Offset);
             else deleted.File = files.Reopen(copy, whole, file.Sequence);
         }
@@ -164,7 +170,8 @@ internal sealed class LongerCopies(
 
         public TimeSpan Pause { get; set; } = LongerCopies.Polls.Delay(1);
 
-        /// <summary>Listed files that are compared again only if they change.</summary>
+        /// <summary>Files that were found not to be copies. They are compared again only if their metadata
+        /// changes.</summary>
         public HashSet<FileFacts> Rejected { get; } = [];
     }
 }

@@ -22,7 +22,8 @@ internal static class LostTail
             .TakeWhile(point => ResumePoint.Take(content, point.Offset) == point).LastOrDefault().Offset;
         if (matching == 0 || !read.Place.HasStart(content, matching)) return 0;
         var from = path.Setting.Format.For(content).LastLineStart(content, matching);
-        // The last bytes are new. A report may end there with the time of its run, which is no evidence.
+        // Exclude the bytes just before the old offset from the search for dates, because they have changed. A report
+        // may end there with the time of its run, which is no evidence of a log.
         var equalMax = Math.Min(read.Offset, file.Facts.Size) - FilePlace.TailBytesMax;
         evidence = EqualBeginning.FindDates(content, from, equalMax, read.Place.Modified, path.Setting.Format);
         return evidence == SkipEvidence.None ? 0 : from;
@@ -34,7 +35,8 @@ internal static class LostTail
     {
         var facts = file.Refresh();
         if (facts.Modified > read.Place.Modified || read.Place.Modified - FilePlace.TimesMargin > now) return false;
-        // If the file changes meanwhile, the size is that of one content, and the bytes may be those of the next.
+        // Check that the metadata is unchanged after the comparison. Otherwise the size and the bytes may come from
+        // different contents of the file.
         return read.Place.BeginsAs(file.Content, facts.Size, read.Offset) && file.Refresh() == facts;
     }
 }

@@ -10,11 +10,11 @@ internal enum CopyState : byte
     /// <summary>No copy. It is read like any other file.</summary>
     Separate,
 
-    /// <summary>The log's tail has read all of it, as happens if the log grows between the copy and the truncation.
-    /// </summary>
+    /// <summary>The file is a copy whose lines the log's tail has already read. This happens if the log grows between
+    /// the copy and the truncation.</summary>
     AlreadyRead,
 
-    /// <summary>The log's tail will continue in it when it finds the log truncated.</summary>
+    /// <summary>The file is a copy in which the log's own tail will continue once it finds the log truncated.</summary>
     Pending,
 }
 
@@ -23,17 +23,19 @@ internal enum CopyState : byte
 /// <seealso href="docs/decisions/0012-file-rotation.md"/>
 internal sealed class MatchedCopy(TailedPath path, PathFolder folder)
 {
-    /// <summary>A large copy takes minutes, and backpressure can delay the log's tail. After this, the file is read
-    /// from its start.</summary>
+    /// <summary>How long a tail leaves a possible copy to the original log's tail, before it reads the file from its
+    /// start. A large copy takes minutes, and backpressure can delay the other tail.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
 
     private readonly TargetPaths _targets = path.Setting.Targets;
     private (FileIdentity File, long Since)? _awaited;
 
-    /// <summary>Nothing wakes the tail when the wait ends, so it has to poll.</summary>
+    /// <summary>Whether this tail is leaving its file to the original log's tail for now. No event signals the end of
+    /// that wait, so the tail must poll.</summary>
     public bool IsWaiting => _awaited is { } awaited && !path.IsOver(WaitMax, awaited.Since);
 
-    /// <summary>Ends the wait, because the file is gone or another tail will hand it over.</summary>
+    /// <summary>Stops waiting for the original log's tail, because the file is gone or another tail will hand it
+    /// over.</summary>
     public void EndWait() => _awaited = null;
 
     /// <param name="named">The file at the path, of which this tail has read nothing.</param>
@@ -53,7 +55,8 @@ internal sealed class MatchedCopy(TailedPath path, PathFolder folder)
         using var copy = folder.TryOpen(new Sibling(path.Name, named), out _, claims: false);
         if (copy is null || HasPosition(copy)) return CopyState.Separate;
         var state = logs.Max(log => Compare(copy, log, since));
-        // Asked last, because the log's tail may have moved its position to the copy meanwhile.
+        // Check last whether another tail has the copy open, because the log's tail may have switched to it during the
+        // comparison.
         var isTaken = path.Setting.Owners.FindRotatedFrom(named.Identity, path.Name, path.FileSystem) is not null;
         return isTaken ? CopyState.Pending : state;
     }
@@ -77,11 +80,13 @@ internal sealed class MatchedCopy(TailedPath path, PathFolder folder)
         var truncated = positions.FindAll(read => read.Offset > 0 && (read.Place.IsDone || !read.IsIn(log)));
         if (truncated.Exists(read => !read.Place.IsDone && (read.IsIn(copy) || read.IsCopiedTo(copy))))
             return CopyState.Pending;
-        // An equal file that was written later may be the next run of a job.
+        // The copy counts as read only if it is no newer than the log's last read. An equal file that was written later
+        // may come from the next run of a job.
         if (truncated.Exists(read => read.IsCopiedTo(copy) && copy.Facts.Modified <= read.Place.Modified))
             return CopyState.AlreadyRead;
 
-        // The log's first lines may be on their way to the spool, so that no position describes them yet.
+        // Wait briefly if the log's position is still at offset 0. Its first lines may be on their way to the spool, so
+        // that there are no checksums to compare with yet.
         var mayBeUnstored = isFresh && positions.Exists(read => read.Offset == 0 && !read.Place.IsDone);
         return mayBeUnstored && !path.IsOver(timings.PartialQuiet, since) ? CopyState.Pending : CopyState.Separate;
     }

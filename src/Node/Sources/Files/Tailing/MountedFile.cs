@@ -8,7 +8,7 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class MountedFile(TailedPath path)
 {
     private FileIdentity? _examined;
-    private string? _firstRoot; // null if the file is no mount point
+    private string? _firstRoot; // the file's first path on the host; null unless bind-mounted
 
     /// <param name="file">The file that the path names, read to its end.</param>
     public Fault? FindFault(Generation? file)
@@ -20,7 +20,8 @@ internal sealed class MountedFile(TailedPath path)
             _firstRoot = path.FileSystem.FindMountRoot(path.Name);
         }
 
-        // An application goes on writing to the old file until it reopens its log.
+        // Report a rotation only once the file has gone quiet, because an application keeps writing to the old file
+        // until it reopens its log.
         if (_firstRoot is null || !path.IsOver(path.Setting.Timings.MountQuiet, file.ChangedAt)) return null;
         var root = path.FileSystem.FindMountRoot(path.Name);
         return root is not null && IsRotated(path.Name, _firstRoot, root) ? FileFaults.MountRotated.Create() : null;
@@ -31,7 +32,8 @@ internal sealed class MountedFile(TailedPath path)
     internal static bool IsRotated(string path, string first, string current)
     {
         if (current != first || current.EndsWith(MountTable.DeletedMark, StringComparison.Ordinal)) return true;
-        // It may have been renamed before Weir started, to a name like app.log.1 or app.log-20260301.
+        // The host file may have been rotated before Weir started. Detect that by a name like app.log.1 or
+        // app.log-20260301.
         var name = Path.GetFileName(path);
         var hostName = Path.GetFileName(current);
         return Path.HasExtension(name) && hostName.StartsWith(name, StringComparison.Ordinal)

@@ -5,10 +5,11 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <summary>Finds rotated files in the folders below a log, where logrotate's <c>olddir</c> puts them.</summary>
 internal static class OldFolders
 {
-    /// <summary>The folders that one search lists. The most recently changed ones of each level go first.</summary>
+    /// <summary>Maximum number of subfolders that one search examines. On each level, the most recently changed ones go
+    /// first.</summary>
     public const int FoldersMax = 64;
 
-    /// <summary>Enough for <c>archive/YEAR/MONTH</c>.</summary>
+    /// <summary>How many levels of subfolders are searched: enough for <c>archive/YEAR/MONTH</c>.</summary>
     public const int DepthMax = 3;
 
     /// <param name="failed">Called with the errno of each file or folder that cannot be examined.</param>

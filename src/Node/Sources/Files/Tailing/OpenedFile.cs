@@ -11,11 +11,12 @@ internal sealed class OpenedFile(
     SafeFileHandle handle, FileFacts facts, Func<SafeFileHandle, IFileContent> read, IDisposable? claim,
     IDisposable? watch) : IDisposable
 {
-    /// <summary>An archive is recognised as a duplicate by at most this many bytes, so that a survey does not
-    /// decompress all of it.</summary>
+    /// <summary>At most this many bytes of an archive are compared to recognise it as a duplicate, so that a search for
+    /// rotated files does not decompress all of it.</summary>
     public const int ComparedBytesMax = 512 * 1024;
 
-    /// <summary>With blocks of 4 KiB, files of up to 1 MiB are compared completely.</summary>
+    /// <summary><see cref="StartsWith"/> compares about 256 evenly spread blocks of 4 KiB, which covers files of up to
+    /// 1 MiB completely.</summary>
     private const int SamplesMax = 256, SampleBytes = 4096;
 
     /// <summary>The file's metadata as of the last <see cref="Refresh"/>.</summary>

@@ -8,8 +8,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <c>releases/3</c>, those of <c>current/app.log</c> are <c>releases/*/app.log</c>.</summary>
 internal static class OtherReleases
 {
-    /// <summary>A folder with more entries is not a folder of releases, and searching it would slow down the
-    /// start.</summary>
+    /// <summary>Maximum number of entries in a folder of releases. A larger folder is assumed to be something else, and
+    /// is not searched, because that would slow down the start.</summary>
     private const int NamesMax = 256;
 
     public static List<Sibling> List(string path, LogFileSystem fileSystem)
@@ -37,7 +37,7 @@ internal static class OtherReleases
         }
         catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
         {
-            return []; // the file then counts as missing
+            return []; // an unreadable folder yields no candidates
         }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
 
     private readonly FileTailSetting _setting = path.Setting;
     private long? _failingSince;
-    private bool _hasDeviceError; // since BeginSearch
+    private bool _hasDeviceError; // whether an I/O error occurred since BeginSearch
 
     /// <summary>Why a listing or an open has failed since <see cref="BeginSearch"/>, for example for lack of
     /// descriptors. Such a search does not prove that a file is gone. Null if nothing has failed.</summary>
@@ -80,8 +80,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
     }
 
-    /// <summary>Looks below the log for a file that was replaced and is not in a listing. Its descriptor keeps it
-    /// readable, but files that were rotated after it may be there too.</summary>
+    /// <summary>Searches subfolders for a rotated file that is missing from the folder's listing. The file itself is
+    /// still open, but newer rotated files may be in the same subfolder.</summary>
     /// <inheritdoc cref="TryFindOldFolder" path="/returns"/>
     public bool TryFollowRename(List<Sibling> siblings, ReadPart read, bool hasName) =>
         (hasName || siblings.Exists(file => file.Path == path.Name))
@@ -92,7 +92,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     /// <summary>Looks for a copy of a file that no line was read from. The survey opens it as an unseen file.</summary>
     public FileRest FindRest(Sighting seen, ReadPart read)
     {
-        // A copy may have a rounded time. Without a checksum, only the time tells it from an older file.
+        // Allow for a copy whose time was rounded, unless there is no checksum to tell it from older files.
         var since = seen.Modified - (seen.Tail.Length > 0 ? IdentityRules.Rounding : 0);
         read = new ReadPart(read.Position, read.Place with { Modified = since });
         for (var attempts = 0; attempts < AttemptsMax; attempts++)
@@ -117,7 +117,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
     }
 
-    /// <summary>Classifies the result of <see cref="Explain"/>.</summary>
+    /// <summary>Derives where a file's unread lines are, if anywhere, from the verdicts of
+    /// <see cref="Explain"/>.</summary>
     public FileRest FindRest(ILookup<FileVerdict, Sibling> verdicts)
     {
         var copies = verdicts[FileVerdict.Duplicate];
@@ -240,7 +241,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         siblings.Sort((a, b) => Siblings.CompareAge(a.Facts, b.Facts));
         foreach (var evidence in Describe(siblings).OrderBy(one => one.File.Kinship == Kinship.None))
         {
-            // Unrelated names are the last resort: a folder may have thousands of them.
+            // Try unrelated names only if no copy was found so far, because a folder may have thousands of them.
             if (best is not null && evidence.File.Kinship == Kinship.None) break;
             if (evidence.IsOtherTarget && IsReadByOwnTail(evidence.File)) continue;
             if (FindCandidate(evidence.File, read) is not { } file) continue;
@@ -274,8 +275,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     private static bool IsWrittenSince(Sibling file, long modified) =>
         file.Facts.Modified >= modified || IdentityRules.IsSameTime(file.Facts.Modified, modified);
 
-    /// <summary>A target that is named as a rotation of this log leaves a copy to this tail, unless it has begun to
-    /// read it. See <see cref="MatchedCopy"/>.</summary>
+    /// <summary>Whether a file is left to its own tail because it is a target too. A target named like a rotation of
+    /// this log counts only once its tail has begun to read it. See <see cref="MatchedCopy"/>.</summary>
     private bool IsReadByOwnTail(Sibling file)
     {
         var targets = _setting.Targets;
@@ -307,7 +308,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         return exists;
     }
 
-    /// <summary>An I/O error proves nothing, but a rotated file that stays bad must not hold up the log.</summary>
+    /// <summary>Fails the current search after a resource shortage or an I/O error. I/O errors are ignored once they
+    /// persist, so that a broken rotated file does not block the log.</summary>
     private void NoteError(int error)
     {
         if (FileErrors.IsShortage(error)) Failure = FileErrors.ToFault(error);
@@ -336,7 +338,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         return false;
     }
 
-    /// <summary>logrotate can compress and delete a copy between its listing and its comparison.</summary>
+    /// <summary>Whether a folder has the position's file or a copy. Retries while the listing changes, because
+    /// logrotate can compress and delete a copy before it is compared.</summary>
     private bool HasTraceIn(string folder, string log, ReadPart read)
     {
         List<Sibling> before = [];

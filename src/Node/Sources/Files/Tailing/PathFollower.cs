@@ -23,7 +23,8 @@ internal sealed class PathFollower(
     TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start, PathRecorder recorder,
     LongerCopies copies, CopiedOriginal original, MatchedCopy matched)
 {
-    /// <summary>A file that was written this shortly before its truncation may have had one more line.</summary>
+    /// <summary>If a file was written to within this many nanoseconds before its truncation, it counts as busy, and an
+    /// unread line may have been lost.</summary>
     private const long BusyWithin = UnixNanoseconds.PerSecond;
 
     private readonly PathSurvey _survey = new(path, files, folder, start, copies, matched);
@@ -38,7 +39,8 @@ internal sealed class PathFollower(
         if (!path.FileSystem.TryStat(path.Name, out var now, out var error))
         {
             var isGone = error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
-            // After an event for a missing path, a file may have been created and rotated away in between.
+            // Search for rotated files even though the path is missing. After an inotify event, a file may have been
+            // created and rotated away again.
             if (isGone && (mayHaveChanged || files.Current is not null || !_isSurveyed || path.HasObstacle)) Survey();
             _missingSince ??= path.Setting.Time.GetTimestamp();
             var isRoutine = path.Setting.Targets.AreMatched
@@ -78,7 +80,9 @@ internal sealed class PathFollower(
         {
             while (!done.IsCompleted)
             {
-                var size = files.Newest?.File.Size; // first, so that all that is shown is also tracked
+                // Read the size before checking the backlog, so that the status never shows unread bytes that are not
+                // yet tracked.
+                var size = files.Newest?.File.Size;
                 CheckWaiting();
                 ShowState(size, sending, from);
                 path.ShowUnread(files.MeasureUnread(sending, from, isWaiting: true));
@@ -98,7 +102,7 @@ internal sealed class PathFollower(
         }
         finally
         {
-            await done; // also after an error, or the next run would send the same lines again
+            await done; // Wait for the task even after an error, or the next run would send the same lines again.
         }
     }
 
@@ -129,7 +133,7 @@ internal sealed class PathFollower(
     /// <returns>False if the search for the copy has failed and must be repeated later.</returns>
     public bool TryTruncate(Generation file, in ReadPart read)
     {
-        // The copy may have been written into the file of an older generation.
+        // Handle older truncated generations first, because this file's copy may have overwritten one of their files.
         while (_survey.FindEmptied() is { } older && files.IsBefore(older, file))
             if (!TryTruncate(older, older.Read)) return false;
         var emptied = file.File;
@@ -139,9 +143,9 @@ internal sealed class PathFollower(
         {
             path.Counters.CopiesFound.Increment();
             file.NoteRead(isAtEnd: !file.Cursor.HasMore());
-            if (file.File.IsCompressed) file.File.Renew(); // it takes no memory until its turn comes
+            if (file.File.IsCompressed) file.File.Renew(); // Free an archive's decompression buffers until it is read.
             file.Refresh(path.Setting.Time.GetTimestamp());
-            // Not past lines that are still to be sent.
+            // Store the position, unless it would pass lines that have not been sent yet.
             if (!file.HoldsLines && file.Phase != ReadPhase.Resuming) file.Keep();
         }
         else if (folder.Failure is { } failure)
@@ -159,7 +163,8 @@ internal sealed class PathFollower(
         var next = files.Create(emptied);
         next.NoteRewritten();
         next.BeganShredded = isShredded;
-        // Nothing appends to a rotated archive. If it has new lines, the survey finds it.
+        // Ignore the new content of a rotated file that was shredded or is an archive, because nothing appends to
+        // those. If an archive has new lines, the next search of the folder finds it.
         if (file.IsReplaced && (isShredded || emptied.IsCompressed) && !path.IsArchive) next.Discard();
         var mayBeCut = file.IsGone && !(file.IsReplaced && files.HasOpenOriginalOf(emptied));
         if (!(mayBeCut && start.TryGoOnCut(next, read)) && !file.IsReplaced) path.Counters.Truncations.Increment();
@@ -200,7 +205,7 @@ internal sealed class PathFollower(
         if (path.TakeReopen() is { IsSettled: false } closed) Reopen(closed);
     }
 
-    // A method of its own, because its closure is allocated on entry.
+    // Kept apart from ReopenIfAsked, because this method allocates a closure on entry and is rarely needed.
     private void Reopen(ClosedFile closed)
     {
         var read = closed.Read;
@@ -213,7 +218,7 @@ internal sealed class PathFollower(
         else
         {
             if (read.IsIn(opened)) files.Reopen(opened, read, closed.Sequence);
-            else opened.Dispose(); // the next copy was written over it
+            else opened.Dispose(); // the file was overwritten, as by the next copy
             closed.Settle();
         }
 
@@ -244,7 +249,8 @@ internal sealed class PathFollower(
         {
             if (file.IsBegun) file.CheckBacklog();
             if (file.IsBegun || file.IsGone || file.File.IsCompressed) continue;
-            var seen = Sighting.TryTake(file.File); // before the review, so that no truncation falls in between
+            // Take the new checksum before checking the old one, so that a truncation between the two is not missed.
+            var seen = Sighting.TryTake(file.File);
             if (seen == file.Seen) continue;
             _survey.ReviewUnbegun(file);
             if (seen is not null && folder.Failure is null && !file.File.IsShredded(path.Setting.Format)
@@ -257,11 +263,12 @@ internal sealed class PathFollower(
     {
         var evidence = new LossEvidence(FileFate.Truncated, folder.FindRest(folder.Explain(folder.List(), read)))
         {
-            // After a fault, lines that were read may not have been sent.
+            // After a restart of the tail's loop, lines that were read but are not durable count as unread too.
             HadUnread = file.HasBacklog || (file.Phase == ReadPhase.Resuming
                 && file.Cursor.Offset > path.Setting.Positions.Find(file.Key)?.Offset),
             HasGrown = file.File.Growth.HasSeenBytesAfter(read),
-            // A power failure takes only lines that were written just before it.
+            // A file that lost its end while Weir was down counts as busy, because a power failure loses only lines
+            // that were written just before it.
             WasBusy = file.Cursor.IsCut || Math.Abs(file.File.Facts.Modified - read.Place.Modified) < BusyWithin,
         };
         path.Review(evidence, read);
@@ -270,7 +277,8 @@ internal sealed class PathFollower(
     private void Apply(SurveyResult survey)
     {
         path.ReportObstacle(null);
-        // Only a downtime leaves a gap. Later, such a file is a neighbour, or is still being written.
+        // Report a doubtful rotated file only in the first search after a start, when it may hold lines from the
+        // downtime. Later, such a file belongs to another log, or is still being written.
         if (!_isSurveyed && survey.Doubt is { } doubt) path.ReportDoubt(doubt);
         if (survey.Named != default) path.Report(survey.Error == 0 ? null : FileErrors.ToFault(survey.Error));
         var current = files.Arrange(survey.Found, survey.Named);

@@ -20,7 +20,8 @@ internal sealed record PathRecord(IReadOnlyDictionary<long, long> Ends, string? 
     /// 0.</summary>
     public IReadOnlyDictionary<long, Sighting>? Sightings { get; init; }
 
-    /// <summary>Records are kept apart from the component's positions, which keep their released format.</summary>
+    /// <summary>Returns the pseudo-component under which path records are stored. They are kept apart from the
+    /// component's positions, so that the format of those stays compatible.</summary>
     public static string GetComponent(string component) => $"followed {component}";
 
     public static SourceKey GetKey(string component, string path, int slot) =>
@@ -56,7 +57,8 @@ internal sealed record PathRecord(IReadOnlyDictionary<long, long> Ends, string? 
         return new PathRecord(ends, oldFolder, [.. labels]) { Sightings = sightings };
     }
 
-    /// <summary>Version 1 of the record has only the size.</summary>
+    /// <summary>Returns the saved checksum of a generation's unread content. If the record has none, as in version 1,
+    /// the result has only the size.</summary>
     public Sighting GetSighting(long sequence) =>
         Sightings?.GetValueOrDefault(sequence) ?? new Sighting(Ends[sequence], default);
 

@@ -9,7 +9,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="stored">The record of an earlier run.</param>
 internal sealed class PathRecorder(TailedPath path, Generations files, PathFolder folder, PathRecord? stored)
 {
-    /// <summary>Every busy file waits for the pipeline now and then. Only a longer wait is a backlog.</summary>
+    /// <summary>How long lines must wait for the pipeline before they are recorded as a backlog. Shorter waits are
+    /// normal for a busy file.</summary>
     public static readonly TimeSpan BacklogAfter = TimeSpan.FromSeconds(1);
 
     private IReadOnlyDictionary<long, long> _ends = stored?.Ends ?? ReadOnlyDictionary<long, long>.Empty;
@@ -24,12 +25,14 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
     {
         foreach (var file in files)
         {
-            // The end of an archive was an estimate, and that of a rewritten file belongs to its earlier content.
+            // Lower a recorded end offset that lies beyond the file's real end. For an archive it was an estimate, and
+            // for a rewritten file it belongs to the earlier content.
             if (_ends.Count > 0 && file.IsAtEnd && _ends.GetValueOrDefault(file.Sequence) > file.Cursor.Offset)
                 Write(new Dictionary<long, long>(_ends) { [file.Sequence] = file.Cursor.Offset });
         }
 
-        // The last lines of a deleted file are still at risk until they are durable.
+        // Keep tracking the backlog while a deleted file is open, because a stop would lose its lines until they are
+        // durable.
         if (files.HasDeleted)
         {
             TryNoteBacklog();
@@ -81,7 +84,8 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
         var known = _points?.Sequence == file.Sequence ? _points : null;
         if (file.Cursor.Offset < (known?.End ?? 0) + ResumePoints.StepBytes) return;
         var points = (known ?? new ResumePoints(file.Sequence, [])).Advance(file.File.Content, file.Cursor.Offset);
-        // A file that was rewritten since the last read has given checksums of lines that were never sent.
+        // Discard the new resume points if the file was rewritten since the last read, because their checksums would
+        // cover lines that were never sent.
         if (file.Seen?.IsIn(file.File) != true) return;
         _points = points;
         var row = new SourcePosition(path.PointsKey, points.End, points.Format());
@@ -101,7 +105,8 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
         var ends = new Dictionary<long, long>();
         foreach (var file in files)
         {
-            // A network mount may hang, and must not delay the stop.
+            // Query the current size only for files that inotify watches. The others may be on a network mount that
+            // hangs, which must not delay the stop.
             var facts = file.File.IsWatched && !file.IsGone ? file.File.Peek() : file.File.Facts;
             var durable = FindDurable(file);
             var end = file.File.IsWatched ? MeasureIntactEnd(file, facts.Size)
@@ -112,7 +117,8 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
             if (end > file.Cursor.Offset || (end > durable && path.DeletedBytes > 0))
                 path.Warn("a deleted file is closed with unread lines", new LogField("bytes", end - durable));
             else if (facts.Size == durable && file.Cursor.Offset == durable)
-                file.TryFinish(out _); // it was read and then deleted, which the next start must not report
+                // Mark a fully read, deleted file as done, so that the next start does not report it as lost.
+                file.TryFinish(out _);
         }
 
         if (ends.Count + _ends.Count > 0) Write(ends);
@@ -128,7 +134,8 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
             path.Setting.Positions.Forget(path.PointsKey);
     }
 
-    /// <summary>The size of a file that was overwritten unnoticed says nothing about unread lines.</summary>
+    /// <summary>Returns the offset up to which a generation has lines. If the file was overwritten unnoticed, returns
+    /// the read offset, because the new size says nothing about unread lines.</summary>
     private static long MeasureIntactEnd(Generation file, long size)
     {
         var (end, offset) = (file.MeasureEnd(size), file.Cursor.Offset);

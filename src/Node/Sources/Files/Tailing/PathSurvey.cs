@@ -36,7 +36,7 @@ internal sealed class PathSurvey(
             siblings = folder.List();
         if (folder.Failure is not null) return null;
         if (!files.HasHistory) start.BeginHistory(siblings);
-        // Recovered files count as replaced until the first survey.
+        // In the first search, use the newest generation: files recovered at startup all count as rotated until then.
         if (!copies.TryFollow(siblings, isFirst ? files.Newest : files.Current, IsToOpen)) return null;
         foreach (var file in files)
             if (!file.IsBegun) file.NoteSurvey();
@@ -72,7 +72,8 @@ internal sealed class PathSurvey(
         return null;
     }
 
-    /// <summary>Reports a file that no longer has what it held while it waited for its first read.</summary>
+    /// <summary>Reports a possible loss if a file was truncated or overwritten while it waited for its first
+    /// read.</summary>
     public void ReviewUnbegun(Generation file)
     {
         if (file.IsBegun || file.IsGone || file.File.IsCompressed) return;
@@ -83,8 +84,8 @@ internal sealed class PathSurvey(
         file.Seen = null;
     }
 
-    /// <summary>Reports a loss if a file that could not be opened is rotated away, because its problem ends then.
-    /// </summary>
+    /// <summary>Remembers a file at the path that could not be opened, and reports a loss once it is rotated away.
+    /// Otherwise its problem would end silently, with the lines unread.</summary>
     private void TrackUnopened(List<Sibling> siblings, List<OpenedFile> found, bool isUnopened)
     {
         var (last, now) = (_unopened, siblings.Find(file => file.Path == path.Name).Facts);
@@ -110,7 +111,8 @@ internal sealed class PathSurvey(
         }
     }
 
-    /// <summary>A copy begins empty, so it may have been opened before it could be recognised.</summary>
+    /// <summary>Whether an opened but unread file has turned out to be a copy of another target. A copy starts out
+    /// empty, so it may have been opened before it could be recognised.</summary>
     private bool IsOthersCopy(Generation file) => !file.IsBegun && !file.IsGone && file.Phase != ReadPhase.Reading
         && matched.Review(file.File.Refresh()) != CopyState.Separate;
 
@@ -127,9 +129,10 @@ internal sealed class PathSurvey(
         }
 
         if (siblings.TrueForAll(file => file.Path == path.Name)) return true;
-        // To app.log.1, app.log.2.gz looks like a rotated file of its own, but the tail of app.log reads it.
+        // If this path is itself a rotation of another target, leave that target's other rotated files to its tail. For
+        // example, the tail of app.log.1 must not read app.log.2.gz.
         var originals = path.Setting.Targets.Rotated.ListOriginals(path.Name);
-        // Plain files first: an archive may be a duplicate of one.
+        // Examine plain files first, so that an archive can be recognised as a duplicate of one of them.
         foreach (var evidence in folder.DescribeWithArchives(siblings).OrderBy(one => one.File.IsCompressed))
         {
             var (file, identity) = (evidence.File, evidence.File.Facts.Identity);

@@ -17,7 +17,7 @@ internal sealed class ReadGap(TimeProvider time)
     /// <summary>Counts one batch of the read in progress.</summary>
     public void Add(int bytes)
     {
-        // Use the total, because the last batch of a long read is often short.
+        // Judge the read by the total of its batches, because the last batch of a long read is often short.
         _bytes += bytes;
         Volatile.Write(ref _shortReadAt, _bytes < ShortReadBytes ? time.GetTimestamp() : 0);
     }

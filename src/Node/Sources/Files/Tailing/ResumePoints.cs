@@ -8,7 +8,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <summary>The checksum of the block before an offset.</summary>
 internal readonly record struct ResumePoint(long Offset, uint Crc)
 {
-    /// <summary>Long enough to include the time of a line, even if the lines are otherwise equal.</summary>
+    /// <summary>The number of bytes that the checksum covers. A block this long includes a line's timestamp, so it
+    /// differs even between otherwise equal lines.</summary>
     private const int BlockBytes = 4096;
 
     public static ResumePoint Take(IFileContent content, long offset)
@@ -28,11 +29,12 @@ internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Po
     /// <summary>The smallest distance between two points.</summary>
     public const int StepBytes = 32 * 1024;
 
-    /// <summary>Limits a file to 30 points, which reach back about 1 GiB.</summary>
+    /// <summary>The largest distance between two resume points. It limits a file to 30 points, which reach back about 1
+    /// GiB.</summary>
     private const int StepBytesMax = 256 * 1024 * 1024;
 
-    /// <summary>Points kept for each step size. With four, fewer bytes are read again than were lost, or at most one
-    /// step.</summary>
+    /// <summary>The number of resume points kept for each step size. With four, resuming after a file lost its end
+    /// rereads fewer bytes than were lost, or at most <see cref="StepBytes"/>.</summary>
     private const int PointsPerStep = 4;
 
     private const string Version = "p1";
@@ -41,8 +43,8 @@ internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Po
 
     public long End => Points.Count == 0 ? 0 : Points[^1].Offset;
 
-    /// <summary>Returns the key of the points. They are stored next to the <see cref="PathRecord"/>, so that the
-    /// position keeps its format.</summary>
+    /// <summary>Returns the position key under which a path's resume points are stored. They are kept next to the
+    /// <see cref="PathRecord"/>, so that the format of file positions stays unchanged.</summary>
     public static SourceKey GetKey(string component, string path, int slot) =>
         FileKeys.Of(PathRecord.GetComponent(component), path, slot, 1);
 
@@ -77,8 +79,8 @@ internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Po
         return string.Create(Invariant, $"{Version} {Sequence}{string.Concat(pairs)}");
     }
 
-    /// <summary>The points for a later offset: the last multiples of the step, of twice the step, and so on. Only new
-    /// ones are read from the file.</summary>
+    /// <summary>Returns the resume points for a later read offset: the last four multiples of <see cref="StepBytes"/>
+    /// up to it, the last four multiples of twice that, and so on. Only new points are read from the file.</summary>
     public ResumePoints Advance(IFileContent content, long offset)
     {
         var offsets = new HashSet<long>();

@@ -36,7 +36,8 @@ internal static class Siblings
     {
         var siblings = List(folders, path, scope, failed, sought);
         if (target is null) return siblings;
-        // Both folders may be the same. The file itself is listed only under the path.
+        // Merge the listings of the link's folder and the target's folder, which may be the same. The current file is
+        // listed only under the link's path.
         var named = siblings.Find(file => file.Path == path).Facts.Identity;
         return
         [
@@ -67,11 +68,13 @@ internal static class Siblings
         catch (Exception unlisted) when (unlisted is DirectoryNotFoundException or UnauthorizedAccessException)
         {
             siblings.Clear();
-            Add(path, isRelatedOnly: false); // a folder with mode 0711 can be entered, but not listed
+            // List only the log itself, because a folder with mode 0711 can be entered but not listed.
+            Add(path, isRelatedOnly: false);
         }
 
         if (!siblings.Exists(file => file.IsCompressed)) return siblings;
-        // A compressor removes its input last. Until then, the archive may be incomplete.
+        // Leave out an archive whose uncompressed input still exists. A compressor removes its input last, so the
+        // archive may be incomplete.
         var inputs = siblings.Where(file => file.Path != path).ToLookup(file => file.Path, StringComparer.Ordinal);
         siblings.RemoveAll(file => file.IsCompressed
             && inputs[Path.ChangeExtension(file.Path, null)].Any(input => IsInputOf(file.Facts, input.Facts)));
@@ -94,7 +97,9 @@ internal static class Siblings
         }
     }
 
-    /// <summary>shred may overwrite the input in the same clock tick in which the archive got its old time.</summary>
+    /// <summary>Whether a plain file is the input from which an archive is being made, and not newer content under that
+    /// name. Equal change times need the modification times too, because shred may overwrite the input in the same
+    /// clock tick in which the archive is finished.</summary>
     private static bool IsInputOf(in FileFacts archive, in FileFacts input) =>
         input.Changed == archive.Changed ? input.Modified <= archive.Modified : input.Changed < archive.Changed;
 

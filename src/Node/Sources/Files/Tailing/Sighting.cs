@@ -8,8 +8,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="Modified">The file's modification time at the sighting, or an earlier time.</param>
 internal sealed record Sighting(long Offset, Fingerprint Tail, long Modified = 0)
 {
-    /// <returns>Null if the file is empty, or ends with reserved space that lines will overwrite, or with a
-    /// pattern of shred, which its next pass overwrites.</returns>
+    /// <returns>Null if the file is empty, or ends with bytes that are about to change: preallocated zeros, or a
+    /// pattern that shred(1) has written.</returns>
     public static Sighting? TryTake(OpenedFile file)
     {
         var facts = file.Peek();

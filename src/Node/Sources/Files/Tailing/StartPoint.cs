@@ -23,7 +23,8 @@ internal sealed class StartPoint(
         if (_first is { Offset: { } offset, SavedAt: { } savedAt } && IsCreatedAfter(named, savedAt))
         {
             files.BeginHistory(savedAt);
-            // The kubelet never copies a log. Elsewhere, a younger file may be a restored copy of the same lines.
+            // The file is newer than the imported offset, so apply the offset to a rotated file instead. If there is
+            // none, drop it only for kubelet logs: elsewhere, the newer file may be a restored copy of the same lines.
             if (TryResumeRotated(rotated, offset, savedAt) || IsKubeletLog)
             {
                 _first = default;
@@ -48,14 +49,15 @@ internal sealed class StartPoint(
         if (ReadPart.Of(files.TakeHandedOver()) is { } handedOver) known.Add(handedOver);
         if (known.OrderByDescending(read => read.Offset).Any(read => TryGoOn(file, read)))
         {
-            // The file still gets a new key. If two positions are in one file, the later key describes its content.
+            // Reading resumes at a known position, but under a new key. If two positions refer to one file, the later
+            // key describes its content.
         }
         else if (first.Offset is { } offset && Fits(file.File, offset)) cursor.Seek(offset);
         else if (first.IsAtEndOf(facts)) SetAtEnd(file);
         else if (matched.Review(facts) == CopyState.AlreadyRead) cursor.Seek(facts.Size);
         _first = default; // applies only to the first file at the path
         if (cursor.Offset > 0) file.BeginReading();
-        if (path.IsArchive) file.File.Renew(); // it takes no memory until its turn comes
+        if (path.IsArchive) file.File.Renew(); // free the decompression buffers until it is read
     }
 
     /// <summary>Moves to the end of the file, or to the start of an incomplete last line.</summary>
@@ -81,7 +83,8 @@ internal sealed class StartPoint(
         return true;
     }
 
-    /// <summary>Allows for .NET truncating the positions file's time to 100 ns.</summary>
+    /// <summary>Whether a file was created after the imported positions were saved. Allows for .NET truncating the
+    /// positions file's time to 100 ns.</summary>
     private static bool IsCreatedAfter(in FileFacts file, long savedAt) =>
         file.Born >= savedAt + TimeSpan.NanosecondsPerTick;
 
@@ -89,10 +92,12 @@ internal sealed class StartPoint(
     /// <returns>False if that file is gone or compressed.</returns>
     private bool TryResumeRotated(List<Sibling> rotated, long offset, long savedAt)
     {
-        // A rename sets the change time, so a file with an earlier one had already been rotated.
+        // Find the files that existed when the offset was saved, and were renamed afterwards. A rename sets the ctime,
+        // so a file with an earlier ctime had already been rotated.
         var candidates = rotated.FindAll(file => file.Kinship == Kinship.Rotated && !file.IsCompressed
             && !IsCreatedAfter(file.Facts, savedAt) && file.Facts.Changed >= savedAt);
-        // An excluded file is the last choice, unless it was renamed after its last write.
+        // Choose the most recently written candidate. An excluded file is the last choice, unless it has a rotated name
+        // and was renamed after its last write.
         var excluded = ListingEvidence.FindExcluded(path, candidates);
         var former = candidates
             .OrderBy(file => !excluded.Contains(file.Path)
@@ -116,13 +121,15 @@ internal sealed class StartPoint(
         return true;
     }
 
-    /// <summary>Whether the first offset can belong to this file. Promtail stores nothing else about a file.</summary>
+    /// <summary>Whether an offset imported from Promtail or Alloy can belong to this file. Their positions files store
+    /// nothing else that would identify it.</summary>
     private bool Fits(OpenedFile file, long offset)
     {
         if (offset > file.Content.Length(file.Facts.Size)) return false;
         if (_first.SavedAt is not { } savedAt || file.IsCompressed) return true;
 
-        // Without a creation time, only the content can reveal a rotation.
+        // If the file is newer than the offset, or has no creation time, it may be a different file after a rotation.
+        // Accept the offset then only if a line starts there.
         var mayBeOtherFile = file.Facts.Born == 0 || IsCreatedAfter(file.Facts, savedAt);
         return !mayBeOtherFile || IsLineStart(file, offset);
     }

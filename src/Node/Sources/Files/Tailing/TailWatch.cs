@@ -38,7 +38,7 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
         return true;
     }
 
-    /// <summary>Lines were read.</summary>
+    /// <summary>Records a batch that was read. A short read delays the next one.</summary>
     public void NoteRead(int bytes)
     {
         _hasRead = true;
@@ -108,7 +108,7 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
 
     private void RenewFolderWatch()
     {
-        // The folder may have been replaced.
+        // Watch the folder again, because it may have been replaced by another one with the same name.
         var before = _folderWatch;
         _folderWatch = setting.Watches.TryWatch(_folder, Path.GetFileName(path), change => OnChange(change), before);
         if (_folderWatch == before) return;

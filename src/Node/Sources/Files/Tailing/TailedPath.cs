@@ -170,13 +170,15 @@ internal sealed class TailedPath
         lock (_showing) _progress = newest is null ? default : (newest.Identity.Inode, position, size, pending);
         if (newest is null) return;
         Counters.FileBytes.Set(size);
-        // Set even if nothing was read since the start, because alerts compute lag from the two gauges.
+        // Set the read offset even if nothing was read since the start, because alerts compute the lag from it and the
+        // file size.
         Counters.ReadBytes.Set(position);
     }
 
     public void ShowUnread(long bytes) => Volatile.Write(ref _unread, bytes);
 
-    /// <summary>A read has succeeded, and the pipeline has accepted its lines, if there were any.</summary>
+    /// <summary>Records that a read has succeeded, and that the pipeline has accepted its lines, if there were
+    /// any.</summary>
     public void NotePassed(long bytes)
     {
         lock (_showing) (_passed, ReadAt) = (_passed + bytes, UnixNow);
@@ -227,11 +229,13 @@ internal sealed class TailedPath
         ShowHint(doubt);
     }
 
-    /// <summary>The first bytes of a new file at the path are skipped, because the old file had them.</summary>
+    /// <summary>Reports that the first bytes of a new file at the path were skipped because the old file had them. Only
+    /// skips on weak evidence are reported.</summary>
     public void ReportSkip(SkipEvidence evidence, long bytes)
     {
         if (evidence is not (SkipEvidence.PreservedTime or SkipEvidence.AscendingDates)) return;
-        // Log the skip, because the note does not survive a restart, but do not log every repeated fetch.
+        // Log the skip, because the note does not survive a restart. Do not log again while the note is shown, because
+        // rsync causes a skip at every transfer.
         if (SkipNote is null)
         {
             Setting.Events.Log.Write(LogSeverity.Info, Setting.Component,

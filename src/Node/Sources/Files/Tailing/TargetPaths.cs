@@ -15,7 +15,8 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     private volatile RotatedTargets _rotated = new(new Dictionary<(string, int), LabelSet>());
     private volatile InodeIndex? _index;
 
-    /// <summary>The paths come from the component's own globs, so a deleted file stops being a target.</summary>
+    /// <summary>Whether the paths come from the component's own globs. If so, a deleted file simply stops being a
+    /// target.</summary>
     public bool AreMatched { get; set; }
 
     public RotatedTargets Rotated => _rotated;
@@ -24,7 +25,7 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     {
         _rotated = rotated;
         Volatile.Write(ref _paths, paths);
-        _index = null; // frees its memory
+        _index = null; // frees the inode index, which is rebuilt on demand
     }
 
     public bool Contains(string path) => Volatile.Read(ref _paths).Contains(path);
@@ -70,8 +71,8 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
         }
     }
 
-    /// <summary>A flat array, because a node with short-lived pods builds it all the time. Scanning 20,000 inodes
-    /// takes microseconds.</summary>
+    /// <summary>The inode number of each stored position. It is a flat array and not a hash table, because a node with
+    /// short-lived pods rebuilds it constantly, and scanning 20,000 inodes takes microseconds.</summary>
     private sealed record InodeIndex(long Releases, IReadOnlyList<SourcePosition> Positions, ulong[] Inodes)
     {
         public IEnumerable<SourceKey> FindKeys(ulong inode)
