@@ -6,14 +6,15 @@ namespace Weir.Node.Sources;
 /// <summary>The kubelet names container logs <c>NAMESPACE_POD_UID/CONTAINER/RESTARTS.log</c>.</summary>
 internal static class KubeletLog
 {
-    /// <summary>Weir logs only a few lines while it stops. More unread bytes than this count as a backlog.</summary>
+    /// <summary>The most that Weir is expected to log while it stops. Up to this many unread bytes in the log of a Weir
+    /// pod are not reported as lost.</summary>
     public const int StopLogBytesMax = 16 * 1024;
 
-    // A UUID, or the hash of a static pod.
+    // The Guid formats of a pod's UID: a UUID with dashes, or the 32 hex digits of a static pod's hash.
     private static readonly string[] UidFormats = ["D", "N"];
 
-    /// <summary>A pod's host name is its name, unless it uses the node's network. The chart sets the variable.
-    /// </summary>
+    /// <summary>The name of the pod in which this process runs. The Helm chart sets <c>POD_NAME</c>. The fallback is
+    /// the host name, which is the pod's name unless the pod uses the node's network.</summary>
     public static string OwnPodName { get; } =
         Environment.GetEnvironmentVariable("POD_NAME") ?? HostName.Short;
 
@@ -26,8 +27,9 @@ internal static class KubeletLog
         && path.Split('/') is [.., var folder, var container, _]
         && IsWeirContainer(folder.Split('_')[1], container, OwnPodName);
 
-    /// <summary>Agents, writers and watchers run in a container named "weir". The helper containers have common names,
-    /// so they count only in pods of the same release as this agent.</summary>
+    /// <summary>Whether a container is one of Weir's. Agents, writers and watchers run in a container named "weir". The
+    /// helper containers have common names, so they count only in pods of the same Helm release as this
+    /// agent.</summary>
     public static bool IsWeirContainer(string pod, string container, string ownPod)
     {
         if (container == "weir") return true;

@@ -17,7 +17,7 @@ internal sealed class LegacyAccess(IComponentHost host, ISourcePositions positio
 
     private volatile string? _ignored;
 
-    /// <summary>Tests replace it, because they may run as root.</summary>
+    /// <summary>Tests whether a file denies access. Tests replace it, because they may run as root.</summary>
     internal Predicate<string> IsDenied { get; init; } = NativeFile.IsDenied;
 
     /// <summary>For <see cref="SourceProgress.Faults"/>. The warning ends when the file is readable or gone.</summary>
@@ -44,7 +44,8 @@ internal sealed class LegacyAccess(IComponentHost host, ISourcePositions positio
     private bool Review(string file)
     {
         if (file.Length == 0) return false;
-        // Other sources store their positions meanwhile, so the next start needs this record to go on waiting.
+        // Store a marker while waiting for the file. Other sources store positions meanwhile, so without the marker the
+        // next start would see used storage, and stop waiting.
         var key = new SourceKey("awaited positions", file);
         var isAwaited = positions.Find(key) is not null;
         if (!IsDenied(file))

@@ -64,7 +64,8 @@ public sealed class LegacyPositions
         try
         {
             if (FileFacts.IsMissing(file)) return positions;
-            // Through a handle, because the path may be a symbolic link.
+            // Read the modification time through a handle, so that it is that of the target if the path is a symbolic
+            // link.
             using (var handle = File.OpenHandle(file, share: FileShare.ReadWrite))
                 positions.SavedAt = UnixNanoseconds.Of(new DateTimeOffset(File.GetLastWriteTimeUtc(handle)));
             if (new FileInfo(file).Length > BytesMax) positions.Damage = $"it is longer than {BytesMax} bytes";
@@ -76,7 +77,7 @@ public sealed class LegacyPositions
         }
         catch (UnauthorizedAccessException)
         {
-            // The framework throws this for a directory too, which holds no positions.
+            // Check that access is really denied, because .NET also throws this exception for a directory.
             positions.IsDenied = NativeFile.IsDenied(file);
         }
 
@@ -92,14 +93,14 @@ public sealed class LegacyPositions
             if (text.IsEmpty || text[0] == '#' || text is "positions:" or "positions: {}" or "---") continue;
             if (text.StartsWith("? "))
             {
-                // Alloy's keys are a path and labels. Promtail's are a path, which has this syntax if it is over 128
-                // bytes.
+                // "? " starts a complex YAML key. Alloy uses it for a path with labels, and Promtail for a path of more
+                // than 128 bytes.
                 var key = text[2..].Trim();
                 path = Unquote(key.StartsWith(PathField) ? key[PathField.Length..] : key);
             }
             else if (path is not null)
             {
-                if (!text.StartsWith(": ")) continue; // labels, which may take several lines
+                if (!text.StartsWith(": ")) continue; // skip the key's labels, which may take several lines
                 Add(path, text[2..], line);
                 path = null;
             }
@@ -115,7 +116,7 @@ public sealed class LegacyPositions
         _entries[path] = Unquote(value);
         if (!isNumber)
         {
-            if (!path.StartsWith('/')) return; // a cursor, or a file by its path from the working directory
+            if (!path.StartsWith('/')) return; // not an absolute path, so the value may be a cursor
             Damage ??= $"this line has no offset: {line.Trim()}";
             return;
         }

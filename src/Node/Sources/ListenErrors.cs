@@ -15,7 +15,7 @@ internal static class ListenErrors
     public static Fault Classify(Exception failed, string address) => failed switch
     {
         ComponentException { Fault: { } fault } => fault,
-        // Kestrel wraps the socket's error.
+        // Look at the innermost exception, because Kestrel wraps the socket's error.
         _ when failed.GetBaseException() is SocketException socket => ClassifySocket(socket, address),
         _ => ListenerFaults.CredentialsUnusable.Create(address).With("error", failed.Message),
     };

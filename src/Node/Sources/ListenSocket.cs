@@ -44,8 +44,8 @@ internal sealed class ListenSocket : IDisposable
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
-            // When addresses come from exports, the graph changes its components one after the other. The holder of
-            // the port may be next, so wait until the graph is done.
+            // Another component may be about to release the port, because components whose addresses come from exports
+            // are updated one after the other. Wait until that update is done, and try once more.
             await host.ListComponentsAsync(cancel);
             return await AcquireAsync(host, address, protocol, cancel);
         }
@@ -94,7 +94,9 @@ internal sealed class ListenSocket : IDisposable
 
         public void Dispose()
         {
-            Drops.Update(); // its listener may still drain, and takes the count afterwards
+            // Read the kernel's drop count before the socket closes. The listener may still be draining, and collects
+            // the count later.
+            Drops.Update();
             socket.Dispose();
         }
     }

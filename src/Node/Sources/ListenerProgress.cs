@@ -40,13 +40,14 @@ internal sealed class ListenerProgress(TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(0);
 
-    /// <summary>Data has arrived and was understood.</summary>
+    /// <summary>Records that data has arrived and was understood. This ends any streak of rejections or failed
+    /// handshakes.</summary>
     public void Accept()
     {
         lock (_gate) (_acceptedAt, _rejected, _unconnected) = (Now, null, null);
     }
 
-    /// <summary>A request had data, and none of it was stored.</summary>
+    /// <summary>Records a request that had data, none of which was stored.</summary>
     public void Reject(Fault fault) => Extend(ref _rejected, fault, RejectionGapMax, SustainedRejectionGapMax);
 
     /// <summary>Records a failed handshake. Port scans cause these too, so only sustained failures are a
@@ -54,10 +55,10 @@ internal sealed class ListenerProgress(TimeProvider time)
     public void FailHandshake(string sender, string? error = null) => Extend(
         ref _unconnected, ListenerFaults.HandshakeFailed.Create(sender).With("error", error), RejectionGapMax);
 
-    /// <summary>A sender was told to retry, because the pipeline is behind.</summary>
+    /// <summary>Records that a sender was told to retry, because the pipeline is behind.</summary>
     public void Defer() => Extend(ref _deferred, ComponentFaults.Lagging.Create(), DeferralGapMax);
 
-    /// <summary>A connection was closed unread, because too many are open.</summary>
+    /// <summary>Records that a connection was closed unread, because too many are open.</summary>
     public void Overflow(string address, int limit) =>
         Extend(ref _overflowed, ListenerFaults.TooManyConnections.Create(address).With("limit", limit), Sustained);
 

@@ -11,10 +11,11 @@ internal interface IPodDiscovery
 /// distinguishes a deleted pod from one that a relabeling rule drops. Thread-safe.</summary>
 internal sealed class PodList(TimeProvider time)
 {
-    /// <summary>Twice the default grace period. A pod that only stops matching a selector looks deleted too.</summary>
+    /// <summary>How long a deleted pod's containers may still be running: twice Kubernetes' default grace period. A pod
+    /// that only stops matching a selector looks deleted too.</summary>
     public static readonly TimeSpan TerminationTime = TimeSpan.FromMinutes(1);
 
-    // The folder of a static pod has the hash, not the UID of its mirror pod.
+    // For a static pod, this annotation's hash names the log folder, instead of the UID of its mirror pod.
     private const string HashLabel = "__meta_kubernetes_pod_annotation_kubernetes_io_config_hash";
     private const string UidLabel = "__meta_kubernetes_pod_uid";
 
@@ -23,7 +24,7 @@ internal sealed class PodList(TimeProvider time)
     private HashSet<string> _listed = [];
     private volatile bool _isComplete;
 
-    /// <summary>All namespaces have been listed.</summary>
+    /// <summary>Whether the pods of all namespaces have been listed.</summary>
     public bool IsComplete => _isComplete;
 
     public void Update(IEnumerable<IReadOnlyDictionary<string, string>> targets, bool isComplete)

@@ -7,7 +7,8 @@ namespace Weir.Node.Sources;
 /// <summary>A sender's IP address without its port, in a form that is cheap to compare.</summary>
 internal readonly record struct SenderAddress(UInt128 Bits, bool IsV6)
 {
-    // struct sockaddr_in: family, port, address; sockaddr_in6: family, port, flow, address.
+    // The offsets of the address in struct sockaddr_in (after family and port) and sockaddr_in6 (after family, port and
+    // flow info).
     private const int V4Offset = 4;
     private const int V6Offset = 8;
 

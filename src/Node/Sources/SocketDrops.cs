@@ -6,7 +6,8 @@ namespace Weir.Node.Sources;
 /// <summary>Datagrams that the kernel dropped because the buffer of a socket was full. Thread-safe.</summary>
 internal sealed class SocketDrops(Socket socket)
 {
-    // getsockopt(SOL_SOCKET, SO_MEMINFO): nine numbers, the last counts drops (Linux).
+    // On Linux, getsockopt(SOL_SOCKET, SO_MEMINFO) returns nine 32-bit numbers. The last is the count of dropped
+    // datagrams.
     private const int SocketLevel = 1;
     private const int MemoryInformation = 55;
     private const int DropsAt = 8;

@@ -30,7 +30,7 @@ internal sealed class TimestampBacklog(TimeProvider time)
 
     public void NoteContact() => Volatile.Write(ref _contact, Now);
 
-    /// <summary>The reader is passing on the entries from this timestamp on.</summary>
+    /// <summary>Records that the reader is sending entries, the first of which has this timestamp.</summary>
     public void NoteSending(long timestamp)
     {
         lock (_gate) (_position, _waitingSince) = (timestamp, null);
@@ -43,7 +43,8 @@ internal sealed class TimestampBacklog(TimeProvider time)
         lock (_gate) _waitingSince ??= time.GetTimestamp();
     }
 
-    /// <summary>Uses the end that was found since the last call, and starts the next search.</summary>
+    /// <summary>Returns the backlog in milliseconds. It uses the last known end of the log, and starts a background
+    /// search for the current end if the reader is behind.</summary>
     /// <returns>Null if the reader has caught up.</returns>
     public UnreadData? Measure(string subject)
     {
@@ -53,7 +54,8 @@ internal sealed class TimestampBacklog(TimeProvider time)
                 (_end, _finding) = (found.IsCompletedSuccessfully ? found.Result : 0, null);
             if (_position == 0 || (_waitingSince is { } since && time.GetElapsedTime(since) > GapMax)) return null;
             if (Now - _position > BehindMin && FindEndAsync is { } find) _finding ??= Task.Run(find);
-            // An end before the position is left over from an earlier backlog.
+            // If the known end is before the read position, it is out of date, so measure up to the current time
+            // instead.
             var amount = Math.Max(1, ((_end >= _position ? _end : Now) - _position) / PerMillisecond);
             return new UnreadData(subject, _position / PerMillisecond, amount, UnreadUnit.Milliseconds);
         }

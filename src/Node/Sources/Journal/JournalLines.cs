@@ -23,7 +23,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     /// <summary>A batch is full at this size, which leaves room for a typical further line.</summary>
     private const int BatchBytesMax = LogBatch.ArenaDefault - 16 * 1024;
 
-    /// <summary>Maximum entries per batch. Dropped entries count too, so that a stop is noticed in time.</summary>
+    /// <summary>Maximum number of journal entries read for one batch. Dropped entries count too, so that the reader
+    /// checks for a stop regularly even if rules drop everything.</summary>
     private const int BatchEntriesMax = 16 * 1024;
 
     /// <summary>Maximum number of entries to step back when searching for the first entry with the same
@@ -36,7 +37,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     private EntryCounts _counts;
     private JournalGap? _gap;
     private JournalPlace? _awaited;
-    private (string[] Boots, long From)? _lastBoot; // follows when the selected boots are read
+    // The boot to read after the currently selected boots, and the time to start at.
+    private (string[] Boots, long From)? _lastBoot;
     private int _back;
     private bool _isCurrent = true;
     private bool _isPeeked; // the journal is at an entry that is not read yet
@@ -58,8 +60,9 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         }
     }
 
-    /// <summary>From this entry on, every entry that the journal returned was counted in the index. It begins anew
-    /// after a seek that steps back, or that has counted a gap itself.</summary>
+    /// <summary>The entry from which the index has counted every entry that the journal returned. Skipped entries are
+    /// detected by comparing with it. It is reset after a seek that steps back, or that has reported a gap
+    /// itself.</summary>
     public JournalPlace? Origin { get; private set; }
 
     /// <summary>When the last entry that was read was stored, in microseconds since the Unix epoch.</summary>
@@ -68,7 +71,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     /// <summary>Whether parts of a long line are waiting for the rest.</summary>
     public bool HoldsParts => !_partials.IsEmpty;
 
-    /// <summary>The offset of the position: the index, or less while parts are held.</summary>
+    /// <summary>The offset to store in the position: the number of entries read, or less while parts of a long line are
+    /// held.</summary>
     public long Offset => Math.Min(_index, _partials.Resume);
 
     /// <summary>A restart at <see cref="Offset"/> would repeat lines that were completed after a held part.</summary>
@@ -113,7 +117,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     /// <param name="microseconds">The entry's timestamp, or 0 if the entry is damaged.</param>
     public bool TryPeek(out long microseconds)
     {
-        _place = Place; // the cursor is unavailable after a move
+        _place = Place; // save the cursor of the current entry before moving on
         _isPeeked = _isPeeked || TryNext();
         if (!_isPeeked || !journal.TryTimestamp(out microseconds)) microseconds = 0;
         return _isPeeked;
@@ -150,7 +154,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     {
         var place = journal.TryCursor(out _) ? Place : null;
         journal.Refresh();
-        // The current file was removed, with its unread entries. As after a restart, the next entry shows how many.
+        // If the refresh removed the current file, seek to the saved cursor, as after a restart. The next entry's
+        // sequence number then shows how many entries were lost.
         if (place is not null && !journal.TryCursor(out _)) TryResume(place, place.Index);
     }
 
@@ -172,7 +177,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
 
     public void Dispose() => _json.Dispose();
 
-    /// <summary>Steps back to the last entry read, which is cheaper than taking the cursor of every entry.</summary>
+    /// <summary>If the current entry is later than <paramref name="until"/>, steps back to the last entry read and
+    /// returns true. Stepping back is cheaper than saving the cursor of every entry.</summary>
     private bool TryLeaveIfAfter(long until) =>
         !_isCurrent && journal.TryTimestamp(out var microseconds) && microseconds > until && journal.Back(1) == 1;
 
@@ -180,7 +186,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     {
         if (journal.TryNext() && (_awaited is null || Arrive())) return true;
         if (_lastBoot is not var (boots, from)) return false;
-        (_place, _lastBoot) = (Place, null); // the cursor is unavailable after a seek
+        (_place, _lastBoot) = (Place, null); // save the cursor before seeking
         journal.SelectBoots(boots);
         journal.SeekTime(from);
         return TryNext();
@@ -217,7 +223,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
             return journal.TryNext();
         }
 
-        // The journal now starts at the first held entry, or at a later one.
+        // The journal could not step back far enough, because old entries were removed. Report any held entries that
+        // are gone as a gap, and continue at the oldest entry.
         var missing = _back - moved - 1;
         if (missing > 0) _gap = new JournalGap(awaited, missing);
         _index--;
@@ -252,7 +259,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
             return;
         }
 
-        // Dropped entries get a timestamp too, so that later entries get the same timestamps in every run.
+        // Assign a unique timestamp even to entries that are dropped, so that later entries get the same timestamps in
+        // every run.
         var timestamp = Unique(microseconds * 1000);
         if (HoldsParts) ReleaseParts(batch, microseconds);
         var (start, length) = Read(batch, labels, asJson);

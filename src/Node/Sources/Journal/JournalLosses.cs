@@ -6,8 +6,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Reports the entries that were removed before they were read. Sequence numbers count them, unless the
-/// journal was replaced. Then only an entry that Weir had seen proves a loss, and anything else is a note.</summary>
+/// <summary>Reports journal entries that were removed before they were read. They are counted by their sequence
+/// numbers. If the journal was replaced, the numbers do not help: a loss is then reported only if Weir had seen an
+/// unread entry, and otherwise a note.</summary>
 /// <remarks>Thread-safe. All timestamps are Unix nanoseconds.</remarks>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalLosses(IComponentHost host, ISourcePositions positions, JournalMetrics metrics)
@@ -16,7 +17,8 @@ internal sealed class JournalLosses(IComponentHost host, ISourcePositions positi
 
     public IReadOnlyList<Fault> FindFaults() => _gaps.FindFaults();
 
-    /// <summary>Stores the timestamp of the journal's last entry, unless an earlier one is still unread.</summary>
+    /// <summary>Stores the timestamp of the journal's last entry, as evidence of a loss if the journal is replaced
+    /// before that entry is read. An earlier stored timestamp is kept while its entry is still unread.</summary>
     public void NoteEnd(SourceKey source, long end)
     {
         if (!JournalPlace.TryParse(positions.Find(source)?.Context ?? "", out var place)) return;

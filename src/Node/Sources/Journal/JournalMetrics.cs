@@ -79,7 +79,7 @@ internal sealed class JournalMetrics
 
     public Metric LegacyPositions { get; }
 
-    /// <summary>journald removed entries before they were read.</summary>
+    /// <summary>Counts entries as lost because journald removed them before they were read.</summary>
     public void Lose(long entries)
     {
         _lost.Add(entries);

@@ -14,13 +14,15 @@ internal sealed record JournalNamespace(string Name, string Folder)
         path.Length > 0 ? ListIn(path, machine: null)
         : ListOfHost(JournalAccess.Persistent, JournalAccess.Runtime, JournalAccess.MachineId());
 
-    /// <summary>A host that was cloned from an image keeps the persistent journals of the image's machine id.</summary>
+    /// <summary>Lists this host's namespaces. Persistent journals must match the machine id, because a host that was
+    /// cloned from an image keeps the journals of the image's id.</summary>
     internal static List<JournalNamespace> ListOfHost(string persistent, string runtime, string machine) =>
         [.. ListIn(persistent, machine), .. ListIn(runtime, machine: null)];
 
     /// <summary>Derives the options that read this journal from those of the component.</summary>
-    /// <remarks>The label keeps the streams apart. Loki rejects lines that are an hour behind the newest of their
-    /// stream, as the backlog of one journal would be behind the live lines of another.</remarks>
+    /// <remarks>The <c>journal_namespace</c> label gives each journal its own streams. Loki rejects lines that are an
+    /// hour behind the newest of their stream, so one journal's backlog could not share a stream with another's live
+    /// lines.</remarks>
     public JournalSourceOptions Apply(JournalSourceOptions options) => options with
     {
         Path = Folder,
@@ -43,7 +45,7 @@ internal sealed record JournalNamespace(string Name, string Folder)
         }
         catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
         {
-            // The reader of the main journal reports a folder that is missing or denied.
+            // Ignore a missing or denied folder. The reader of the main journal reports it.
         }
 
         return found;

@@ -19,7 +19,7 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
     /// <summary>The boot of the last entry.</summary>
     public string Boot => Part(Cursor, "b=").ToString();
 
-    /// <summary>As in <see cref="JournalFile"/>.</summary>
+    /// <summary>The journal sequence id from the cursor, which matches <see cref="JournalFile.SequenceId"/>.</summary>
     public string SequenceId => Part(Cursor, "s=").ToString();
 
     /// <summary>The sequence number of the last entry, or 0 if unknown.</summary>
@@ -71,7 +71,8 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
     public static bool IsCopy(string cursor, string original) => Array.TrueForAll(
         ["b=", "m=", "t=", "x="], mark => Part(cursor, mark).SequenceEqual(Part(original, mark)));
 
-    /// <summary>libsystemd orders entries of different hosts with the same timestamp by their hashes.</summary>
+    /// <summary>Whether two entries have the same timestamp, and libsystemd sorts the first after the other. It orders
+    /// such entries of different hosts by their hashes.</summary>
     public static bool IsTiedAfter(string cursor, string other) =>
         ReadTime(cursor) == ReadTime(other) && ReadHash(cursor) > ReadHash(other);
 

@@ -25,7 +25,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
     private readonly SourceKey _plainKey = new(setting.Host.Id,
         setting.Options.Path.Length == 0 ? HostJournal : setting.Options.Path + (isNamespace ? NamespaceMark : ""));
 
-    private string _first = JournalSequence.Journald; // the sequence that has the plain key; empty if none has
+    // The sequence whose position key has no sequence suffix; empty if there is none.
+    private string _first = JournalSequence.Journald;
     private long _since = long.MaxValue;
 
     /// <summary>Where a sequence without a position starts, in microseconds. It does not move with a restart, because
@@ -45,7 +46,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         var key = new SourceKey("journal folders", $"{_plainKey.Component} {_plainKey.Key}");
         var record = await _positions.ResumeAsync(key, cancel);
         var merged = await _positions.ResumeAsync(_plainKey, cancel);
-        // The positions are removed when Promtail or Alloy has run in between.
+        // Use the stored record only if positions exist too. They are removed when Promtail or Alloy has run in
+        // between.
         if (record?.Context.Split(' ') is [Version, var first] && ListStored().Count > 0)
         {
             _first = first;
@@ -70,7 +72,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
     public void ReviewMissing(IReadOnlyList<JournalSequence> sequences)
     {
         var present = sequences.Select(sequence => GetKey(sequence).Key).ToHashSet();
-        if (_first.Length == 0) present.Add(_plainKey.Key); // it was split
+        // The old position for the whole folder was split into one per sequence, so it is not missing.
+        if (_first.Length == 0) present.Add(_plainKey.Key);
         var missing = ListStored().FindAll(position => !present.Contains(position.Source.Key));
         foreach (var position in missing)
         {
@@ -106,7 +109,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         var held = (int)Math.Clamp(merged.Index - position.Offset, 0, int.MaxValue);
         if (held > 0 && journal.TryNext())
         {
-            if (journal.Back(held) < held || !journal.TryCursor(out var before)) return true; // all entries were held
+            // If the journal no longer has an entry before the held ones, there is no cursor to split.
+            if (journal.Back(held) < held || !journal.TryCursor(out var before)) return true;
             merged = merged with { Cursor = before, Given = 0 };
         }
 

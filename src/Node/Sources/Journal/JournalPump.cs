@@ -10,27 +10,27 @@ namespace Weir.Node.Sources.Journal;
 internal sealed class JournalPump(
     JournalSetting setting, SourceKey source, JournalSequence sequence, IJournal whole, IJournal journal) : IDisposable
 {
-    /// <summary>In microseconds. A smaller step of the clock, or a smaller difference between hosts, is ignored.
-    /// </summary>
+    /// <summary>The largest clock step, or clock difference between hosts, that is ignored: one minute, in
+    /// microseconds.</summary>
     private const long SkewMax = TimeSpan.MicrosecondsPerMinute;
 
     /// <summary>After this many consecutive dropped entries, the position is stored even without lines. Rules may drop
     /// nearly all entries.</summary>
     private const int DroppedMax = 10_000;
 
-    /// <summary>The initial capacity of a batch that follows a small batch. Small sizes save memory, because each
-    /// thread pools a buffer of each size.</summary>
+    /// <summary>The initial capacity of a batch, in bytes and lines, if the previous batch was small. This saves
+    /// memory, because each thread pools a buffer of each size that it uses.</summary>
     private const int QuietBytes = 8 * 1024, QuietLines = 32;
 
-    /// <summary>If a send takes longer than this, journald may have written entries and removed their file
-    /// meanwhile.</summary>
+    /// <summary>If a send takes longer than this, the journal is refreshed before the next read, because journald may
+    /// have written entries and removed their file meanwhile.</summary>
     private static readonly TimeSpan SendTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly JournalLines _lines = new(journal, setting.Options.Matches);
     private readonly SkippedEntries _skipped = new(setting, whole, sequence.IsJournald);
     private readonly FanOut _inlet = setting.OpenInlet();
     private IJournal _journal = journal;
-    private bool _isSending; // stays set if the batch is given up
+    private bool _isSending; // true during a send; stays set if the send fails
     private long _readAt;
     private bool _isQuiet = true;
     private long _saved;
@@ -40,7 +40,7 @@ internal sealed class JournalPump(
 
     public JournalSequence Sequence { get; private set; } = sequence;
 
-    /// <summary>Stages hold lines back, or parts of a line wait for the rest.</summary>
+    /// <summary>Whether stages hold lines back, or parts of a long line are waiting for the rest.</summary>
     public bool HoldsLines => _lines.HoldsParts || _inlet.HoldsLines;
 
     public TimestampBacklog Backlog { get; } = new(setting.Host.Time);
@@ -48,7 +48,8 @@ internal sealed class JournalPump(
     /// <summary>Whether this is the journal's only sequence, in which case libsystemd tracks its files.</summary>
     public bool ReadsWhole => _journal == whole;
 
-    /// <summary>The last entry is from the future, and libsystemd may skip those of the next boot.</summary>
+    /// <summary>Whether the last entry read is more than a minute in the future. libsystemd may then skip the entries
+    /// of the next boot.</summary>
     public bool IsAhead => Sequence.IsJournald && _lines.Place?.StoredAt > setting.Now + SkewMax;
 
     /// <summary>The time up to which entries have been passed, in microseconds.</summary>
@@ -106,7 +107,7 @@ internal sealed class JournalPump(
     /// <returns>False if all entries are read.</returns>
     public bool TryPeek()
     {
-        _skipped.Review(_lines); // a postponed check must not wait for the next entry
+        _skipped.Review(_lines); // run a postponed check for skipped entries, even if idle
         var hasNext = _lines.TryPeek(out var nextAt);
         NextAt = nextAt;
         if (hasNext) Backlog.NoteSending(nextAt * 1000);
@@ -114,7 +115,8 @@ internal sealed class JournalPump(
         return hasNext;
     }
 
-    /// <summary>All files of the sequence are gone. libsystemd closes those that it follows, read or not.</summary>
+    /// <summary>Reports that all files of the sequence are gone. If libsystemd tracked the files itself, it has closed
+    /// them even if they had unread entries.</summary>
     public void ReportGone()
     {
         if (_lines.Place is { } place) setting.Losses.ReportGone(source, place, isDrained: !ReadsWhole);
@@ -146,7 +148,8 @@ internal sealed class JournalPump(
     {
         if (_lines.HoldsParts)
         {
-            // The journal's time goes on from its last entry, because the writer's clock may differ from this one.
+            // Measure the timeout on the journal's clock: the last entry's time plus the time since it was read. The
+            // writer's clock may differ from this host's.
             var now = _lines.LastTimestamp + (long)setting.Host.Time.GetElapsedTime(_readAt).TotalMicroseconds;
             await SendAsync(batch => _lines.ReleaseParts(batch, ending ? long.MaxValue : now), cancel);
             Backlog.NoteWaiting();
@@ -155,8 +158,8 @@ internal sealed class JournalPump(
         await _inlet.ReleaseAsync(ending, cancel);
     }
 
-    /// <summary>At a stop, held parts are left for the next start to join, unless that would repeat other lines.
-    /// </summary>
+    /// <summary>Flushes the stages at a stop. Held parts of a long line are left for the next start to join, unless
+    /// rereading them would duplicate other lines.</summary>
     public async ValueTask EndAsync()
     {
         using var timeout = new CancellationTokenSource(FanOut.EndTimeout, setting.Host.Time);

@@ -10,7 +10,8 @@ internal sealed class NamespaceReaders(JournalContext context, Func<JournalSourc
 {
     public static readonly TimeSpan ScanPeriod = TimeSpan.FromSeconds(10);
 
-    /// <summary>Each reader takes one of the 128 inotify instances that a user has by default.</summary>
+    /// <summary>Maximum number of namespaces that are read. Each reader takes one of the 128 inotify instances that a
+    /// user has by default.</summary>
     public const int ReadersMax = 64;
 
     private const string Version = "1";
@@ -49,8 +50,8 @@ internal sealed class NamespaceReaders(JournalContext context, Func<JournalSourc
         }
     }
 
-    /// <summary>A namespace can appear while Weir is stopped, so <c>max_age</c> counts back from the first start with
-    /// these namespaces.</summary>
+    /// <summary>Returns the time of the first start with this selection of namespaces, and stores it if it is new.
+    /// <c>max_age</c> counts back from that time, because a namespace can appear while Weir is stopped.</summary>
     /// <returns>In microseconds since the Unix epoch.</returns>
     private async Task<long> LoadSinceAsync(JournalSourceOptions options, CancellationToken cancel)
     {
@@ -122,11 +123,13 @@ internal sealed class NamespaceReaders(JournalContext context, Func<JournalSourc
             Stop = stop;
             Reader = new JournalReader(context, current, Report) { Namespace = space };
 
-            // systemd creates the folder before the first file, and a vacuum can leave it empty.
+            // A namespace without journal files is not a fault: systemd creates the folder before the first file, and a
+            // vacuum can leave it empty.
             void Report(IReadOnlyList<Fault> faults) =>
                 _faults = [.. faults.Where(fault => fault.Kind != JournalFaults.Missing).Select(Demote)];
 
-            // A folder that only the wildcard selects is a note when it is denied, as with a glob.
+            // If a namespace is selected only by "*", denied access is a note and not a problem, as for files that a
+            // glob finds.
             Fault Demote(Fault fault) =>
                 fault.Kind == JournalFaults.Denied && current().Namespaces?.Contains(space.Name) != true
                     ? fault with { Level = FaultLevel.Note } : fault;

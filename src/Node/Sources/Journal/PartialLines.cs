@@ -21,8 +21,9 @@ internal sealed record PartialLine(string StreamKey, string LineKey, long Resume
 /// <summary>The long lines of containers whose last part has not been read yet. It does no I/O.</summary>
 internal sealed class PartialLines
 {
-    /// <summary>Parts usually follow each other within milliseconds. The last one never comes if the container exits
-    /// within a line, or if journald's rate limit drops it.</summary>
+    /// <summary>How long a partial line waits for its next part. Parts usually follow each other within milliseconds,
+    /// but the last one never comes if the container exits in the middle of a line, or if journald's rate limit drops
+    /// it.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(15);
 
     /// <summary>Maximum number of unfinished lines. Each can hold up to
@@ -33,7 +34,8 @@ internal sealed class PartialLines
 
     public bool IsEmpty => _lines.Count == 0;
 
-    /// <summary>No position may pass this index.</summary>
+    /// <summary>The entry index of the oldest held part, or <see cref="long.MaxValue"/> if there is none. The stored
+    /// position must not pass it.</summary>
     public long Resume => IsEmpty ? long.MaxValue : _lines[0].Resume;
 
     public void Add(PartialLine line) => _lines.Add(line);

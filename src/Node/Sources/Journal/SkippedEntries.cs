@@ -8,8 +8,8 @@ namespace Weir.Node.Sources.Journal;
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, bool isJournald)
 {
-    /// <summary>The pause after a check that found no loss. A check reads whole files, and some journals have harmless
-    /// jumps in every batch.</summary>
+    /// <summary>The pause after a check for skipped entries that found no loss. A check reads whole files, and some
+    /// journals have harmless jumps in their sequence numbers in every batch.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(30);
 
     private const int DamagedFilesMax = 1024;
@@ -22,10 +22,12 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
     private long? _harmlessAt;
     private bool _isPostponed;
 
-    /// <summary>Files with older entries may have been removed before the first start. In microseconds.</summary>
+    /// <summary>The time from which removed entries count as lost, in microseconds. Files with older entries may have
+    /// been removed before the first start.</summary>
     public long FollowedSince { get; set; }
 
-    /// <summary>Checks the entries since the last call. Without a jump, it does no I/O.</summary>
+    /// <summary>Checks whether entries were skipped since the last call. It does no I/O unless the sequence numbers
+    /// have jumped.</summary>
     public void Review(JournalLines lines)
     {
         if (_isFiltered) return;
@@ -33,7 +35,8 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
         var from = _checked;
         var to = lines.Place;
         if (from is null || to is null || ReferenceEquals(from, to)) return;
-        // journald numbers the entries of all its files together, even if their sequence ids differ.
+        // Compare the increase of the sequence number with the number of entries read. journald numbers the entries of
+        // all its files together, even if their sequence ids differ.
         var missing = to.Number - from.Number - (to.Index - from.Index);
         if (missing != 0)
         {
@@ -82,10 +85,12 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
         var isLoss = damaged > 0;
         var left = missing - damaged;
 
-        // A postponed check also misses files that were read. A single number is a write that journald has repeated.
+        // Count the remaining gap as removed entries only if the evidence is complete. After a postponed check, files
+        // that were read may be gone too. A gap of one number is a write that journald has repeated.
         var hasAllFiles = !headers.Contains(null) && (!isJournald || JournalAccess.IsOfHost(setting.Options.Path));
         if (!isNumbered || left <= 1 || !hasAllFiles || _isPostponed || from.StoredAt < FollowedSince) return isLoss;
-        // A flush copies the volatile journal under new numbers, and then removes it.
+        // The gap is no loss if it comes from a flush, which copies the volatile journal under new numbers and then
+        // removes it.
         if (files.Exists(file => file.First > from.Number && file.FirstAt < from.StoredAt)) return isLoss;
         var removed = Math.Min(left, CountUncovered(files, from.Number, to.Number));
         if (removed > 0) setting.Losses.ReportRemoved(from.Cursor, removed);
@@ -105,7 +110,8 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
     private long ReportDamaged(List<JournalHeader> files, JournalPlace from, JournalPlace to, long max)
     {
         var damaged = new List<(JournalHeader File, ReadableEntries Readable)>();
-        // libsystemd drops a whole file if a seek hits its damage, so it can skip readable entries too.
+        // Count the readable entries in the range that were not read. libsystemd drops a whole file if a seek hits its
+        // damage, so it can skip readable entries too.
         var skipped = from.Index - to.Index;
         foreach (var file in files)
         {
@@ -120,7 +126,8 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
         {
             var reported = _reported.GetValueOrDefault((file.Identity, file.First));
             var unreadable = file.Entries - readable.All - reported;
-            // Damage to entries that were read before is no loss.
+            // Count only unreadable entries after the last position. Damage to entries that were already read is no
+            // loss.
             if (file.SequenceId == from.SequenceId)
                 unreadable = Math.Min(unreadable, file.Last - from.Number - readable.Later);
             var dropped = Math.Clamp(skipped, 0, readable.Between);

@@ -48,7 +48,8 @@ internal sealed class AzureTokens(IReadOnlyList<string> scopes, Func<string, str
 
     private static HttpClient CreateClient(Func<string, string?> environment, TimeProvider time)
     {
-        // The instance metadata service is not reachable through a proxy.
+        // Use a proxy only for an application's token request. The instance metadata service, which serves managed
+        // identities, is not reachable through one.
         var proxy = new ProxyOptions { FromEnvironment = IsApplication(environment) };
         var client = HttpClients.Create(new HttpClientOptions { Proxy = proxy }, time);
         client.Timeout = Timeout;

@@ -49,17 +49,19 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
             ["enable.auto.offset.store"] = "false",
             ["enable.auto.commit"] = commits ? "true" : "false",
             ["auto.commit.interval.ms"] = Text(Turn),
-            // These three are as in Alloy.
+            // The next three settings have the same values as in Alloy.
             ["auto.offset.reset"] = "earliest",
             ["isolation.level"] = "read_uncommitted",
             ["check.crcs"] = "true",
             ["fetch.wait.max.ms"] = Text(Turn),
             ["fetch.max.bytes"] = Text(FetchBytesMax),
             ["queued.max.messages.kbytes"] = Text(FetchBytesMax / 1024),
-            // The default of one second would limit throughput to one full queue per second.
+            // Fetch again 50 ms after the queue was full. The default of one second would limit throughput to one full
+            // queue per second.
             ["fetch.queue.backoff.ms"] = "50",
             ["fetch.error.backoff.ms"] = Text(Turn / 4),
-            // An end-of-partition event shows that a partition is readable again, even if it has no new messages.
+            // Enable end-of-partition events, which show that a partition is readable again even if it has no new
+            // messages.
             ["enable.partition.eof"] = "true",
             ["enable.metrics.push"] = "false",
             ["socket.keepalive.enable"] = "true",
@@ -73,7 +75,7 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
 
     private void AddTls(TlsOptions tls, Dictionary<string, string> properties)
     {
-        _ = new TlsMaterial(tls); // reports a bad file more clearly than OpenSSL does
+        _ = new TlsMaterial(tls); // load the files once, for clearer errors than OpenSSL gives
         Add("ssl.ca.location", tls.CaFile);
         Add("ssl.ca.pem", tls.CaPem);
         if (string.IsNullOrEmpty(tls.CaFile) && string.IsNullOrEmpty(tls.CaPem)) Add("ssl.ca.pem", ReadSystemRoots());
@@ -92,8 +94,9 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
         }
     }
 
-    /// <summary>The library's built-in OpenSSL ignores <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c>. As in Go, each
-    /// replaces only its own default, and a file that cannot be read is skipped.</summary>
+    /// <summary>Reads the trusted certificates that <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name, because
+    /// librdkafka's built-in OpenSSL ignores these variables. As in Go, each replaces only its own default, and an
+    /// unreadable file is skipped.</summary>
     /// <returns>Certificates as PEM; null if neither variable is set.</returns>
     private string? ReadSystemRoots()
     {
@@ -125,7 +128,8 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
     {
         properties["sasl.mechanism"] = sasl.Mechanism.Length > 0 ? sasl.Mechanism : "PLAIN";
         if (sasl.Mechanism == KafkaSaslOptions.Bearer) return;
-        // Not checked at load time, because credentials often come from variables that `weir validate` does not have.
+        // Check the credentials here and not at load time, because they often come from environment variables that
+        // `weir validate` does not have.
         if (sasl is not { User.Length: > 0, Password.IsEmpty: false })
             throw new ComponentException("user or password is empty: set both in sasl_config");
         (properties["sasl.username"], properties["sasl.password"]) = (sasl.User, sasl.Password.Reveal());

@@ -63,7 +63,8 @@ internal sealed class GroupMember : IDisposable
             }
             finally
             {
-                // Close would wait for unreachable brokers. The positions are safe in the spool anyway.
+                // Skip Close if no broker is reachable, because it would wait for them, and in a dry run, which joined
+                // no group. The positions are safe in the spool anyway.
                 if (_health.IsCutOff || _context.IsTrial) _partitions.GiveUp(_consumer);
                 else _consumer.Close();
             }
@@ -128,14 +129,16 @@ internal sealed class GroupMember : IDisposable
             }
 
             if (!_topics.IsDue || _cancel.IsCancellationRequested) continue;
-            // librdkafka loads certificates only once. Restart for new ones only if connections fail.
+            // If connections fail and the certificate files have changed, return so that a new consumer is created.
+            // librdkafka loads certificates only once.
             if (_health.DoubtsBrokers && _certificates?.HaveChanged() == true) return;
             if (_topics.FindChange(_consumer) is { } topics) Subscribe(topics);
         }
     }
 
-    /// <summary>Keeps polling under backpressure, so that the member stays in its group, commits and takes part in
-    /// rebalances. A short wait pauses nothing, because a pause discards what the library has fetched.</summary>
+    /// <summary>Waits until the pipeline has accepted all batches. Keeps polling meanwhile, so that the member stays in
+    /// its group, commits and takes part in rebalances. Partitions are paused only after a longer wait, because a pause
+    /// discards the messages that librdkafka has fetched.</summary>
     private void WaitForPipeline()
     {
         for (var wait = _settings.Heartbeat; !_partitions.WaitForSends(wait); wait = _settings.Turn)
@@ -217,7 +220,8 @@ internal sealed class GroupMember : IDisposable
         else _health.Fail(error, place.Topic);
     }
 
-    /// <summary>librdkafka calls this after four fifths of a token's lifetime, and 10 s after a failure.</summary>
+    /// <summary>Fetches a new OAuth token. librdkafka calls this after four fifths of a token's lifetime, and 10 s
+    /// after a failure.</summary>
     private void RenewToken(IClient client, IReadOnlyList<string> scopes)
     {
         try

@@ -16,8 +16,8 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
     private const string Imports = "Confluent.Kafka.Impl.Librdkafka";
     private const string Native = "librdkafka";
 
-    /// <summary>The callbacks by each client's opaque id. A late callback finds no entry here, whereas a GC handle
-    /// would dangle.</summary>
+    /// <summary>The instance for each Kafka client, by the id that librdkafka passes back as its opaque pointer. A
+    /// callback after disposal finds no entry here, whereas a GC handle would dangle.</summary>
     private static readonly ConcurrentDictionary<nint, KafkaCallbacks> Clients = new();
 
     private static readonly Lazy<bool> Interception = new(InterceptAll);
@@ -35,7 +35,7 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
     /// <summary>Builds the consumer. The caller must dispose the consumer before this object.</summary>
     public IConsumer<TKey, TValue> Build<TKey, TValue>(ConsumerBuilder<TKey, TValue> builder)
     {
-        KafkaLibrary.Load(); // sets the fields that are replaced
+        KafkaLibrary.Load(); // initializes the static fields that Intercept replaces
         _ = Interception.Value;
         Clients[_id] = _building = this;
         IConsumer<TKey, TValue>? consumer = null;
@@ -75,7 +75,7 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
         {
             if (_building is not { } client)
             {
-                original.DynamicInvoke(conf, handler); // a client that this class does not build
+                original.DynamicInvoke(conf, handler); // other clients keep the normal registration
                 return;
             }
 

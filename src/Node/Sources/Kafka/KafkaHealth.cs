@@ -18,7 +18,8 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
 
     private const string Unreachable = "unreachable";
 
-    /// <summary>Longer than a leader election, or a rebalance that waits for a dead member.</summary>
+    /// <summary>A rebalance or an unresponsive partition is reported as stalled after this time. It is longer than a
+    /// leader election, or a rebalance that waits for a dead member.</summary>
     private static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan LossShownFor = TimeSpan.FromHours(1);
@@ -47,7 +48,8 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
 
         var refusal = Explain(error);
         Count(refusal);
-        // A rejection by one broker is more informative than other brokers being unreachable.
+        // Keep the most informative error: a rejection by one broker is not replaced by another broker being
+        // unreachable.
         if (refusal.Reason != Unreachable || _refusal is null or (Unreachable, _)) _refusal = refusal;
     }
 
@@ -125,7 +127,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         var isWarning = line.Level <= SyslogLevel.Warning;
         if (isWarning && line.Facility == "OFFSET")
             ResetOffset(KafkaFaults.OffsetReset.Create().With("error", line.Message));
-        // Failed connections also reach the error handler, which logs them.
+        // Skip the warning for failed connections (FAIL and ERROR), because the error handler already logs them.
         else if (isWarning && line.Facility is not ("FAIL" or "ERROR")) context.Warn(line.Message);
         else context.Host.Events.Log.Write(LogSeverity.Debug, context.Host.Id, line.Message);
     }

@@ -28,7 +28,8 @@ internal sealed class MessageLines(KafkaContext context)
 
     public MessagePart Key { get; } = new(KeyBytesMax);
 
-    /// <remarks>Three extra bytes hold the rest of a character that starts before the limit.</remarks>
+    /// <remarks>The message's value. The buffer has three bytes beyond the line limit, for the rest of a character that
+    /// starts before it.</remarks>
     public MessagePart Value { get; } = new(LineBytesMax + 3);
 
     /// <summary>Creates a batch, and reads the clock once for all its lines.</summary>
@@ -83,7 +84,8 @@ internal sealed class MessageLines(KafkaContext context)
         return line[..end];
     }
 
-    /// <summary>Loki deduplicates equal lines with equal timestamps, so arrival times are made unique.</summary>
+    /// <summary>Returns the message's own timestamp if that is configured, and otherwise the time of reading. Those
+    /// times are made unique, because Loki drops equal lines with equal timestamps.</summary>
     private long TimeOf(ConsumeResult<int, int> message, KafkaSourceOptions options)
     {
         var sent = message.Message.Timestamp.UnixTimestampMs;

@@ -13,8 +13,8 @@ internal sealed class OwnedPartitions(
     /// <summary>Revoked partitions whose last offset has not been confirmed by the group yet.</summary>
     private readonly Dictionary<TopicPartition, PartitionReader> _leaving = [];
 
-    /// <summary>The auto-commit floors of revoked partitions, because librdkafka remembers its commits across
-    /// rebalances.</summary>
+    /// <summary>The last committed offset of each revoked partition, kept in case it is assigned again. librdkafka
+    /// remembers that offset across rebalances, and does not auto-commit lower ones.</summary>
     private readonly Dictionary<TopicPartition, long> _autoCommitFloors = [];
 
     private volatile PartitionReader[] _shown = [];
@@ -90,7 +90,8 @@ internal sealed class OwnedPartitions(
     {
         foreach (var one in answer.Offsets)
         {
-            // Other errors occur at every rebalance, and the next commit resolves them.
+            // Report only authorization errors. Other commit errors occur at every rebalance, and the next commit
+            // resolves them.
             if (one.Error.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
                 health.Fail(one.Error, null);
             if (answer.Error.IsError || one.Error.IsError || one.Offset.IsSpecial) continue;

@@ -10,7 +10,8 @@ internal sealed class PartitionEnds(IConsumer<int, int> consumer, TimeProvider t
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
-    /// <summary>A query blocks the member, and can wait a second behind a fetch.</summary>
+    /// <summary>The timeout for querying a partition's end offset. A query blocks the consumer's thread, and can wait a
+    /// second behind a fetch.</summary>
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
 
     private Dictionary<PartitionReader, long> _fetchedEnds = [];
@@ -22,7 +23,7 @@ internal sealed class PartitionEnds(IConsumer<int, int> consumer, TimeProvider t
     public DateTimeOffset? LastContact =>
         Volatile.Read(ref _contactTicks) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
 
-    /// <summary>Set while the queries for a partition fail.</summary>
+    /// <summary>The fault of a partition whose end offset cannot be queried. Null while the queries succeed.</summary>
     public TimedFault? Stall { get; private set; }
 
     public void Measure(IReadOnlyList<PartitionReader> readers)

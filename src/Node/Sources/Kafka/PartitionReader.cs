@@ -20,20 +20,22 @@ internal sealed class PartitionReader(
     private string _member = "";
     private long? _damagedAt;
 
-    // The offsets of the first message that is not yet read, sent, stored for commit, and committed.
+    // In this order: the offset of the first message not yet read, not yet sent to the pipeline, not yet given to
+    // librdkafka for a commit, and not yet committed.
     private long _next;
     private long _sent;
     private long _offered;
     private long _committed;
 
-    // See PartitionPlace. _recorded is the group's offset as stored in the last position that was sent.
+    // The values that are stored with a position, as described in PartitionPlace. _recorded is the group's committed
+    // offset as of the last position that was sent.
     private long _recorded;
     private long _timestampMax = PartitionPlace.None;
     private long _obsolete = PartitionPlace.None;
 
-    /// <summary>The spool has a position and the group has none, as after a kill before the first commit or for a
-    /// recreated topic. Messages before the position are skipped unless they are newer than all that were read.
-    /// </summary>
+    /// <summary>Whether the reader is checking that its stored position belongs to this topic. This happens if the
+    /// spool has a position and the group has none, as after a kill before the first commit or for a recreated topic.
+    /// Messages before the position are skipped, unless they are newer than all that were read.</summary>
     private bool _isVerifying;
     private bool _hasSkipped;
 
@@ -90,13 +92,15 @@ internal sealed class PartitionReader(
         return new(partition, _next == PartitionPlace.None || _isVerifying ? Offset.Beginning : _next);
     }
 
-    /// <summary>The library has reached the end of the partition.</summary>
+    /// <summary>Handles librdkafka's end-of-partition event. An end before the read position means that the topic was
+    /// recreated or truncated.</summary>
     public void SeeEnd(IConsumer<int, int> consumer, long end)
     {
         End = _reached = end;
         if (end < _next)
         {
-            // The messages that were skipped are those of another, shorter topic.
+            // The topic was recreated, so the messages skipped during verification were new. Read them again from the
+            // start.
             if (_isVerifying) consumer.Seek(new TopicPartitionOffset(partition, Offset.Beginning));
             Rewind(_isVerifying ? 0 : end);
         }
@@ -231,13 +235,13 @@ internal sealed class PartitionReader(
     {
         _abandon.Cancel();
         WaitForSend();
-        _batch?.Dispose(); // it has no checkpoint yet
+        _batch?.Dispose(); // an unsent batch has no checkpoint, so no position moves
         _batch = null;
         _inlet.Dispose();
         _abandon.Dispose();
     }
 
-    /// <summary>The offsets went back, because the topic was recreated or truncated.</summary>
+    /// <summary>Resets the offsets to <paramref name="next"/>, after the topic was recreated or truncated.</summary>
     private void Rewind(long next)
     {
         if (_committed != PartitionPlace.None) _obsolete = _committed;

@@ -58,7 +58,7 @@ internal sealed class TopicChoice(
     private List<TopicMetadata>? ListTopics(IClient client)
     {
         var timeout = _longerTimeout ?? timeoutMin;
-        // The admin client is not kept, because its thread wakes ten times a second.
+        // Create an admin client for each request instead of keeping one, because its thread wakes ten times a second.
         using var admin = new DependentAdminClientBuilder(client.Handle).Build();
         try
         {

@@ -8,7 +8,7 @@ namespace Weir.Node.Sources.Push;
 /// <c>Upgrade</c> is not supported.</summary>
 public sealed record ApiHttp2Options : IValidated
 {
-    // What the protocol allows.
+    // The limits that HTTP/2 sets for frame and window sizes.
     private const int FrameBytesMin = 16_384;
     private const int FrameBytesMax = 16_777_215;
     private const int WindowBytesMin = 65_535;

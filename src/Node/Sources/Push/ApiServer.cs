@@ -115,7 +115,8 @@ internal sealed class ApiServer : IAsyncDisposable
         map(_application);
         var prefix = settings.PathPrefix.Split(['/', '?'], StringSplitOptions.RemoveEmptyEntries)
             .Select(name => RoutePatternFactory.Segment(RoutePatternFactory.LiteralPart(name))).ToList();
-        // With the prefix /loki, /api/v1/push collides with another route, which must take precedence.
+        // Serve the routes under the prefix too, with lower precedence. With the prefix /loki, the prefixed
+        // /api/v1/push collides with the regular /loki/api/v1/push.
         if (prefix.Count > 0) map(_application.MapGroup(RoutePatternFactory.Pattern(prefix)).WithOrder(1));
     }
 

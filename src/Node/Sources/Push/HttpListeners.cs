@@ -85,7 +85,8 @@ internal sealed class HttpListeners(IComponentHost host)
         }
     }
 
-    /// <summary>When one lease ends, all listeners stop, and their ports stay open for the next arguments.</summary>
+    /// <summary>Waits for cancellation or for any listener to lose its port, then stops all listeners and throws. Their
+    /// sockets stay open for the next arguments.</summary>
     private static async Task WaitForEndAsync(List<ListenSocket> sockets, CancellationToken cancel)
     {
         using var any = CancellationTokenSource.CreateLinkedTokenSource(

@@ -48,7 +48,7 @@ internal sealed class LinesRoutes(
 
     private static void ReadJson(PushedLines lines, ReadOnlySpan<byte> json, PushShare share)
     {
-        share.Hold(json.Length * 3L); // the JSON, the converted request, and its lines
+        share.Hold(json.Length * 3L); // reserve memory for the JSON, the converted request, and its lines
         lines.Read(PushDecoder.RequestOf(json, out var hasUnknownFields));
         lines.HasUnknownFields = hasUnknownFields;
     }

@@ -5,8 +5,8 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>A batch of very short lines while it waits for the pipeline. An entry takes 48 bytes, so a push of
-/// one-character lines would otherwise need many times its size.</summary>
+/// <summary>A compact encoding of a batch of very short lines, used while it waits for the pipeline. An entry normally
+/// takes 48 bytes, so a push of one-character lines would otherwise need many times its size.</summary>
 /// <remarks>Each line is a varint of its length and one flag, then its text and metadata. With the flag, three more
 /// varints precede the text: the step in time, the number of the label set, and the length of the metadata. Without it
 /// the line is a nanosecond after the previous one, in the same stream, and has no metadata.</remarks>

@@ -34,13 +34,13 @@ internal sealed class PushIntake(
     private readonly LinkedList<ReceivedPush> _queued = new();
     private readonly Queue<ReceivedPush> _unconfirmed = new();
     private readonly PutOffPushes _putOff = new(host.Time);
-    private volatile UnansweredPushes _unanswered = new(null, host.Time); // left over from the previous process
+    private volatile UnansweredPushes _unanswered = new(null, host.Time); // pushes from before a crash
     private readonly Signal _coming = new();
     private readonly Signal _handedOver = new();
     private readonly Signal _committed = new();
     private long _sequence;
     private long _sent;
-    private bool _isNoted; // the last position lists unanswered pushes
+    private bool _isNoted; // whether the last position lists unanswered pushes
     private volatile int _sending; // entries of the push that the pipeline has not accepted yet
 
     public ListenerProgress Progress { get; init; } = new(host.Time);

@@ -25,8 +25,8 @@ internal abstract class PushRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<IPushListenerOptions> options, string format)
 {
-    /// <summary>Longest wait for the spool. Loki's clients time out after ten seconds, and then have no reason to
-    /// show.</summary>
+    /// <summary>How long a request waits for its data to reach the spool. Loki's clients time out after ten seconds, so
+    /// responding earlier lets them log the reason.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(8);
 
     private const string RetryAfterSeconds = "1";
@@ -213,7 +213,7 @@ internal abstract class PushRoutes(
         var bytesMax = options().MessageSizeMax.Bytes;
         var length = PushDecoder.UnpackedLength(body);
         if (length > bytesMax) throw new PushException($"the push is larger than {bytesMax} bytes");
-        share.Hold(body.Length + length * 2L); // the body, the decompressed request, and its batches
+        share.Hold(body.Length + length * 2L); // reserve memory for the body, its decompressed form, and the batches
         var request = ArrayPool<byte>.Shared.Rent(length);
         try
         {

@@ -11,7 +11,8 @@ namespace Weir.Node.Sources.Push;
 /// <param name="tenant">The tenant, or "" if the request has none.</param>
 internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options, string tenant)
 {
-    /// <summary>A <c>PushRequest</c> has <c>streams</c> and <c>format</c>.</summary>
+    /// <summary>The highest field number of a <c>PushRequest</c>, which has the fields <c>streams</c> and
+    /// <c>format</c>.</summary>
     private const int LastField = 2;
 
     private readonly ReceivedLines _lines = new(host, tenant);

@@ -36,7 +36,7 @@ internal sealed class PushedSamples(PushedSeries known)
     /// <exception cref="PushException">The request is malformed. None of its samples are kept.</exception>
     public void Read(ReadOnlySpan<byte> request)
     {
-        LabelSet series = null!; // a request starts with a series
+        LabelSet series = null!; // set by the first token, which is always a series
         var isFirst = true; // the current series has no sample yet
         var reader = new WriteRequestReader(request);
         while (true)

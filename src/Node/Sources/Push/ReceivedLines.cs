@@ -16,7 +16,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     private const string JobLabel = "job";
     private const string TenantLabel = "__tenant_id__";
 
-    // U+FFFD takes three bytes, and may replace a single byte.
+    // The maximum growth of a line, as a factor: one invalid byte becomes U+FFFD, which takes three bytes.
     private const int CleanGrowthMax = 3;
 
     private readonly List<IBatch> _batches = [];

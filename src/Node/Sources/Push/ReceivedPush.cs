@@ -17,8 +17,8 @@ internal readonly record struct PushDigest(UInt128 Value)
     public static PushDigest Of(
         ReadOnlySpan<byte> key, string tenant, string route, string contentType, ReadOnlySpan<byte> body)
     {
-        // The tag of AES-GCM is a keyed hash that takes a fifth of the time of SHA-256. Nobody else sees tags, so one
-        // nonce is enough.
+        // Use the authentication tag of AES-GCM as a keyed hash, because it takes a fifth of the time of SHA-256. A
+        // fixed nonce is enough, since senders never see the tags.
         var head = Encoding.UTF8.GetBytes($"{tenant}\n{route}\n{contentType}");
         Span<byte> nonce = stackalloc byte[12];
         nonce.Clear();

@@ -47,7 +47,8 @@ internal sealed class SamplesRoutes(
                 $"{message} is not among accepted_remote_write_protobuf_messages");
         }
 
-        // Senders treat these counts as stored, so remove them from error responses.
+        // Remove the X-Prometheus-Remote-Write-*-Written headers from error responses, because senders treat those
+        // counts as stored.
         context.Response.OnStarting(() =>
         {
             if (context.Response.StatusCode == StatusCodes.Status204NoContent) return Task.CompletedTask;

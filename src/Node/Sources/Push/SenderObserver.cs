@@ -14,7 +14,7 @@ namespace Weir.Node.Sources.Push;
 internal static class SenderObserver
 {
     private const byte TlsHandshake = 0x16;
-    private const int ReceiverTestBytesMax = 32; // with the framing of gzip
+    private const int ReceiverTestBytesMax = 32; // the size limit of weir doctor's test request, with gzip framing
 
     /// <summary>A connection that is silent for longer is served without being observed.</summary>
     private static readonly TimeSpan FirstBytesWait = TimeSpan.FromSeconds(1);
@@ -45,7 +45,8 @@ internal static class SenderObserver
     /// <param name="status">For gRPC, the HTTP status with the same meaning.</param>
     public static void Observe(HttpContext context, int status, ListenerProgress progress)
     {
-        // A browser whose preflight request is forbidden never posts.
+        // Ignore successes, and failed requests without a body. A 403 counts even without one, because a browser whose
+        // CORS preflight is forbidden never posts.
         if (status < Status400BadRequest || (status != Status403Forbidden && !HasData(context))) return;
         if (status == Status400BadRequest && IsReceiverTest(context.Request)) return;
         if (status == Status503ServiceUnavailable) progress.Defer();
@@ -54,7 +55,8 @@ internal static class SenderObserver
             Status401Unauthorized or Status403Forbidden => ListenerFaults.Unauthorized,
             Status400BadRequest or Status415UnsupportedMediaType => ListenerFaults.Malformed,
             Status413PayloadTooLarge or Status429TooManyRequests => ListenerFaults.OverLimit,
-            // SDKs routinely send all signals to a receiver that wants only one.
+            // A 404 on an ingestion path counts only until some data was accepted, because SDKs routinely send all
+            // signals to a receiver that wants only one.
             Status404NotFound when !progress.HasAccepted
                 && IngestionPaths.Contains(Path.GetFileName(context.Request.Path.Value)) => ListenerFaults.Malformed,
             _ => null,
@@ -70,7 +72,8 @@ internal static class SenderObserver
     {
         var (first, second) = await PeekAsync(connection);
         await next(connection);
-        // In plaintext, senders begin with POST, or with PRI for HTTP/2.
+        // Detect a protocol mismatch or a failed TLS handshake from the first bytes. A plaintext sender begins with
+        // POST, or with PRI for HTTP/2.
         var hasFailed = settings.Tls is null
             ? first == TlsHandshake || (first == 'P' && second == 'O' && settings.Protocols == HttpProtocols.Http2)
             : first is TlsHandshake or (byte)'P' && !connection.Items.ContainsKey(Established);
@@ -86,7 +89,8 @@ internal static class SenderObserver
         return next(connection);
     };
 
-    /// <summary><c>weir doctor</c> on a sender posts four invalid bytes on purpose.</summary>
+    /// <summary>Whether the request is the test of <c>weir doctor</c>, which posts four invalid bytes on
+    /// purpose.</summary>
     private static bool IsReceiverTest(HttpRequest request) => request.ContentLength <= ReceiverTestBytesMax
         && request.Headers.UserAgent.ToString().StartsWith("weir/", StringComparison.Ordinal);
 

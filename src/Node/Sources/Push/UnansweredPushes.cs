@@ -27,7 +27,8 @@ internal sealed class UnansweredPushes
     public UnansweredPushes(SourcePosition? last, TimeProvider time)
     {
         (_time, _since) = (time, time.GetTimestamp());
-        // If the offset is before that of its push, a stage was holding lines of the push, and they are lost.
+        // The context is valid only if its sequence number equals the position's offset. A lower offset means that a
+        // stage was still holding lines of the push, so its retry must be accepted.
         if (last?.Context.Split(' ') is not [var number, var digestsText] || number != TextOf(last.Offset)) return;
         var bytes = new byte[digestsText.Length];
         if (!Convert.TryFromBase64String(digestsText, bytes, out var length) || length < PushDigest.KeyBytes) return;
@@ -35,7 +36,8 @@ internal sealed class UnansweredPushes
         var digests = bytes[PushDigest.KeyBytes..length].Chunk(DigestBytes)
             .Where(digest => digest.Length == DigestBytes)
             .Select(digest => new PushDigest(BinaryPrimitives.ReadUInt128LittleEndian(digest)));
-        // Concurrent pushes with equal bytes are distinct pushes, so their retries are stored again.
+        // Keep only digests that occur once. Concurrent pushes with equal bytes cannot be told apart, so their retries
+        // are stored again.
         foreach (var same in digests.GroupBy(digest => digest))
             if (same.Count() == 1) _digests.Add(same.Key);
     }

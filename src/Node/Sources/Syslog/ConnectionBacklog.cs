@@ -39,7 +39,8 @@ internal sealed class ConnectionBacklog : IDisposable
     private UnreadData? Measure()
     {
         var unread = _sending is > 0 and var sending ? sending + CountBuffered() : 0;
-        // While the sender is throttled, the buffer's fill varies with the TCP window. So only a fall by half counts.
+        // Report a lower backlog only when it has fallen by half. While the sender is throttled, the fill of the
+        // socket's buffer varies with the TCP window.
         if (unread > _reported || unread <= _reported / 2) _reported = unread;
         return unread == 0 ? null : new UnreadData(_sender, Interlocked.Read(ref _sent), _reported, UnreadUnit.Bytes);
     }

@@ -5,7 +5,8 @@ namespace Weir.Node.Sources.Syslog;
 /// <summary>Creates a note if most of a listener's recent messages do not match its format. Thread-safe.</summary>
 internal sealed class ParseFailures
 {
-    /// <summary>The counts cover the current period and the one before it.</summary>
+    /// <summary>The length of one counting period. The note is based on the messages of the current period and the one
+    /// before it.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromMinutes(5);
 
     /// <summary>Minimum number of failures for a note. Fewer are probably a manual test.</summary>

@@ -108,7 +108,7 @@ internal sealed class SyslogConnection(
                     return false;
                 }
 
-                left = ReleaseInterval; // the sender has written during a pause
+                left = ReleaseInterval; // not idle: data arrived while reading was paused
             }
 
             var isHolding = inlet.HoldsLines;
@@ -140,7 +140,7 @@ internal sealed class SyslogConnection(
         }
         catch (IOException)
         {
-            // The sender is gone, too, or a TLS record is incomplete.
+            // Nothing more can be read: the sender has disconnected, or a TLS record is incomplete.
         }
     }
 

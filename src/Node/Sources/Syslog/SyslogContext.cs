@@ -11,8 +11,9 @@ internal sealed record SyslogContext(
     private readonly Lock _gate = new();
     private long _lastReserved;
 
-    /// <summary>Reserves consecutive nanoseconds for the lines of one read. Connections are read at the same tick, and
-    /// Loki would drop a line that two of them send with the same timestamp.</summary>
+    /// <summary>Reserves consecutive nanosecond timestamps for the lines of one read. Several connections can be read
+    /// at the same instant, and Loki would drop equal lines from two of them if the timestamps were equal
+    /// too.</summary>
     /// <returns>The first reserved timestamp, in Unix nanoseconds.</returns>
     public long ReserveTimestamps(int count)
     {

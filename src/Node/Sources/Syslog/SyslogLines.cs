@@ -27,7 +27,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     /// <summary>Longest line delivered in one piece.</summary>
     public const int LineBytesMax = 256 * 1024;
 
-    // U+FFFD takes three bytes, and may replace a single byte.
+    // The maximum growth of a line, as a factor: one invalid byte becomes U+FFFD, which takes three bytes.
     private const int CleanGrowthMax = 3;
 
     /// <summary>Maximum length of a <c>parse_error</c> value. These texts come from Weir, not from the

@@ -101,7 +101,7 @@ internal sealed class SyslogMetrics : ILossCounter
     /// <see cref="DatagramQueue.BytesMax"/>.</summary>
     public void RefuseByQueue() => Miss(_refusedByQueue, QueueFull, 1);
 
-    /// <summary>The kernel dropped datagrams because the socket's buffer was full.</summary>
+    /// <summary>Counts datagrams that the kernel dropped because the socket's buffer was full.</summary>
     public void RefuseBySystem(long datagrams) => Miss(_refusedBySystem, SocketFull, datagrams);
 
     public void Add(in MessageCounts counts)

@@ -53,7 +53,8 @@ public sealed record SyslogSourceOptions : IValidated
             problems.Warn("listener", $"a second one on {listener.Address} is ignored", "give each its own port");
     }
 
-    /// <summary>Port 0 is no duplicate, because the system chooses a port.</summary>
+    /// <summary>Whether an earlier listener has the same protocol and address. Port 0 is never a duplicate, because the
+    /// system chooses a port.</summary>
     private bool IsDuplicate(int index)
     {
         var listener = Listeners[index];

@@ -33,7 +33,8 @@ internal sealed class TcpListener(
 
     private readonly HashSet<Task> _connections = [];
 
-    // A pause delays ACKs, so lines wait in the sender's kernel, which discards them if it resets the connection.
+    // Set once a sender has reset a connection after sending lines. New connections are then read without pauses: a
+    // pause delays ACKs, so lines wait in the sender's kernel, which discards them at a reset.
     private volatile bool _hasResettingSender;
 
     /// <summary>Runs until the lease ends; all connections have ended then.</summary>

@@ -10,7 +10,7 @@ namespace Weir.Node.Sources.Syslog;
 internal sealed class TicketWithholdingStream : SequentialStream
 {
     private readonly Stream _connection;
-    private byte[] _unsent = []; // at most one flight of the handshake
+    private byte[] _unsent = []; // handshake records that are written but not yet sent
     private bool _isEstablished;
 
     private TicketWithholdingStream(Stream connection) => _connection = connection;
@@ -31,12 +31,13 @@ internal sealed class TicketWithholdingStream : SequentialStream
         }
         catch (AuthenticationException)
         {
-            await below.SendAsync(cancel); // the alert that tells the sender why
+            await below.SendAsync(cancel); // send the TLS alert that tells the client why
             throw;
         }
 
         below._isEstablished = true;
-        // Up to TLS 1.2, the client waits for the server's last flight.
+        // Up to TLS 1.2, send the remaining handshake records, because the client waits for them. With TLS 1.3, they
+        // are only the session tickets, which are withheld.
 #pragma warning disable CA5398 // tests the negotiated version, and selects none
         if (secured.SslProtocol < SslProtocols.Tls13) await below.SendAsync(cancel);
 #pragma warning restore CA5398
@@ -48,12 +49,13 @@ internal sealed class TicketWithholdingStream : SequentialStream
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        // Records are numbered, so the tickets must precede any later record.
+        // Append to the unsent records. TLS records are numbered, so withheld tickets must be sent before any later
+        // record.
         _unsent = [.. _unsent, .. buffer.Span];
         return _isEstablished ? SendAsync(cancellationToken) : ValueTask.CompletedTask;
     }
 
-    // A flight is sent when the handshake reads its answer.
+    // Flushing does nothing. Handshake records are sent when the handshake reads the client's answer.
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected override void Dispose(bool disposing)

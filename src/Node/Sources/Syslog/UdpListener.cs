@@ -59,7 +59,8 @@ internal sealed class UdpListener(
         finally
         {
             context.Metrics.RefuseBySystem(_drops.Take());
-            context.Metrics.GiveUp(queue.Swap().Count); // 0, unless the pipeline failed
+            // Count what is still queued, which happens only after a failure.
+            context.Metrics.GiveUp(queue.Swap().Count);
         }
     }
 
@@ -99,7 +100,7 @@ internal sealed class UdpListener(
         }
         finally
         {
-            context.Metrics.GiveUp(datagrams.Count - next); // 0, unless the pipeline failed
+            context.Metrics.GiveUp(datagrams.Count - next); // count the unsent datagrams after a failure
         }
     }
 

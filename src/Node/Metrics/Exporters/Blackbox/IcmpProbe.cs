@@ -32,7 +32,7 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
             var started = probe.Now;
             using var socket = Open(address, out var isRaw);
             var echo = EchoFor(address);
-            // a connected socket receives only the target's replies
+            // A connected socket receives only the target's replies.
             await socket.ConnectAsync(new IPEndPoint(address, 0), cancel);
             setup = probe.SecondsSince(started);
             started = probe.Now;
@@ -71,7 +71,7 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSocke
         for (var i = 0; i < echo.Length; i += 2)
             sum += (uint)(echo[i] << 8) + (i + 1 < echo.Length ? echo[i + 1] : 0u);
         while (sum > ushort.MaxValue) sum = (sum & ushort.MaxValue) + (sum >> 16);
-        // the checksum; for IPv6, the kernel sets it
+        // The checksum; for IPv6, the kernel sets it.
         BinaryPrimitives.WriteUInt16BigEndian(echo.AsSpan(2), (ushort)~sum);
         return echo;
     }

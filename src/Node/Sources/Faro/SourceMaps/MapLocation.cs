@@ -15,7 +15,7 @@ internal sealed class MapLocation
     {
         _prefix = options.Prefix;
         _path = GoTemplate.TryCompile(options.Path, out var path, out var error)
-            // unreachable: validation compiled the template
+            // Unreachable: validation compiled the template.
             ? path : throw new ArgumentException(error, nameof(options));
         IsRemote = options.Path.StartsWith("http://", StringComparison.Ordinal)
             || options.Path.StartsWith("https://", StringComparison.Ordinal);

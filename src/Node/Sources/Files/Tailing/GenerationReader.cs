@@ -58,8 +58,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
         finally
         {
-            // Release the semaphore only once the wait for it succeeds. After an exception, that may not have happened
-            // yet.
+            // After a fault, the semaphore may not have been acquired yet.
             _ = turn.ContinueWith(_ => _setting.ArchiveTurns.Release(), CancellationToken.None,
                 TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
@@ -72,7 +71,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         foreach (var file in files.ToArray())
         {
             if (GetDelay(file) > TimeSpan.Zero) return PassOutcome.Blocked;
-            // If no archive is left to read, end the pass to release the archive semaphore, which other paths need.
+            // A busy plain file must not hold the archive semaphore, which other paths need.
             if (hasTurn && !path.IsArchive && !files.HasUnreadArchive) return PassOutcome.Progressed;
             if (file.Phase == ReadPhase.Resuming && await ResumeAsync(file, cancel) is { } interrupted)
                 return interrupted;
@@ -102,8 +101,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     {
         for (var atEnd = PassOutcome.CaughtUp; !file.IsGone;)
         {
-            // Watch for hangs only in plain files, because a seek in a large archive can take minutes.
-            path.Hangs.SetAccessing(!file.File.IsCompressed);
+            path.Hangs.SetAccessing(!file.File.IsCompressed); // a seek in a large archive can take minutes
             file.Refresh(_setting.Time.GetTimestamp());
             var (content, from, count) = (file.File.Content, file.Cursor.Offset, files.Count);
             if (content.IsResting) return atEnd;
@@ -111,7 +109,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
             {
                 path.Hangs.SetAccessing(false);
                 file.NoteRead(isAtEnd: true);
-                return SurveyBefore(file) ?? atEnd; // the shredded file's lines may be in an archive
+                return SurveyBefore(file) ?? atEnd; // its lines may be in an archive
             }
 
             var flush = IsLastLineDue(file);
@@ -132,13 +130,11 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                     atEnd = PassOutcome.Progressed;
                     break;
                 default:
-                    // If this read has just reached an archive's end, read once more to flush a last line that has no
-                    // line feed.
+                    // the end was just found: read again to flush the last line
                     if (content.IsComplete && !flush) break;
                     content.Rest();
                     file.NoteRead(isAtEnd: true);
-                    // Before treating a never-read file as empty, search for older files. It may have had lines that
-                    // were copied away before a truncation.
+                    // The file is empty now, but lines written since the last survey may be in copies.
                     return file.Phase == ReadPhase.Found ? SurveyBefore(file) ?? atEnd : atEnd;
             }
         }
@@ -146,8 +142,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         return PassOutcome.CaughtUp;
     }
 
-    /// <summary>Whether a last line without a line feed should be sent now. In a damaged archive, such a line is never
-    /// sent.</summary>
+    /// <summary>Whether a last line without a line feed is sent. That of a damaged archive never is.</summary>
     private bool IsLastLineDue(Generation file) => file.File.IsCompressed
         ? file.File.Content.IsComplete
         : (_setting.FlushAfter is { } quiet && path.IsOver(quiet, file.ChangedAt))
@@ -171,8 +166,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
 
         if (file.Phase == ReadPhase.Found)
         {
-            // Search for older files after the first read and not before it. Otherwise a copy that was made and
-            // truncated between the search and the read would be missed.
+            // After the read, not before: a file that was copied and emptied in between would be missed.
             file.File.Refresh();
             if (SurveyBefore(file) is { } outcome)
             {
@@ -186,16 +180,15 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
 
         await SendAsync(file, from, batch, cancel);
-        // After each batch of the newest file, start a new pass, so that late lines in older files are sent first.
+        // Late lines of the older files go first.
         if ((files.Count > 1 && files.Newest == file) || path.IsRestartAsked) return PassOutcome.Progressed;
         if (watch.MayHaveChanged) follower.Follow();
         else if (files.Count == 1 && file.File is { IsWatched: true, IsCompressed: false } && file.IsAtEnd
-            && file.Cursor.Available == 0) return PassOutcome.CaughtUp; // inotify will wake the tail for more
+            && file.Cursor.Available == 0) return PassOutcome.CaughtUp; // inotify reports further lines
         return null;
     }
 
-    /// <summary>Searches the folder for older files that must be read before an unread file. Does nothing if that file
-    /// has not changed since the last search.</summary>
+    /// <summary>Looks for files that go before an unread file, if that has changed since the last survey.</summary>
     /// <returns>Null if there are no such files.</returns>
     private PassOutcome? SurveyBefore(Generation file)
     {
@@ -211,8 +204,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
 
     private async ValueTask BeginAsync(Generation file, LogBatch first, CancellationToken cancel)
     {
-        // Flush the lines that stages hold from older files. Those of the directly preceding file stay held, because
-        // they may continue in this file, unless lines between the two are lost.
+        // A line that stages hold from the previous file may continue in this one, unless lines between the two are
+        // lost.
         var older = files.ToArray().TakeWhile(one => one != file).Where(one => one.IsBegun).ToList();
         var last = older is [.., { IsGone: false, HasHeir: false, HoldsEarlierLines: false }] ? older[^1] : null;
         foreach (var one in older)

@@ -28,7 +28,7 @@ internal sealed unsafe class DescriptorWatch : IDisposable
         _thread.Start();
     }
 
-    /// <summary>The next time there is something to read, the loop is woken.</summary>
+    /// <summary>Requests one wakeup of the loop, for the next time that the descriptor is readable.</summary>
     public void Arm()
     {
         if (_armed) return;

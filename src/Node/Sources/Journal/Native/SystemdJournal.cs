@@ -43,7 +43,8 @@ internal sealed class SystemdJournal : IJournal
 
     private string[] Matches { get; init; } = [];
 
-    /// <summary>Its entries are ordered by their numbers, whatever their boots and clocks.</summary>
+    /// <summary>Whether this handle's entries are ordered by their sequence numbers, so that boots and clocks need not
+    /// be considered.</summary>
     private bool IsNumbered { get; init; }
 
     /// <exception cref="JournalException">The journal is missing, unreadable, or denied to this user.</exception>
@@ -209,7 +210,7 @@ internal sealed class SystemdJournal : IJournal
     public Fault? CheckAccess()
     {
         var (access, before) = (CheckAccess(_path), _openResults);
-        NoteFilesChanged(); // inotify is silent on a network mount
+        NoteFilesChanged(); // relist the files periodically: network mounts send no inotify events
         _openResults = access.Files.ToDictionary(
             file => file, file => before.GetValueOrDefault(file, -1) >= 0 ? 0 : OpenAlone(file));
         return access.Fault ?? _openResults
