@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Services;
 
-/// <summary>Finds the project and the name under which one node lists lines and containers. A container belongs to the
-/// service of its lines, because the labels are the user's choice.</summary>
+/// <summary>Maps a node's log lines and containers to a service name and project. A container takes the service name
+/// from its log lines, because the user chooses that name through labels.</summary>
 internal sealed class ServiceIndex
 {
     private readonly ILookup<string, ServiceOrigin> _byName;

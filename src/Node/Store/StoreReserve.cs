@@ -20,8 +20,8 @@ internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
     private List<KnownStream> Streams =>
         field ??= [.. catalog.ListStreams().OfBlocks.Where(stream => stream.Reserved is not null)];
 
-    /// <summary>Finds the oldest reserved block with one of these streams. It continues where the last search for them
-    /// ended, so it reads few blocks.</summary>
+    /// <summary>Finds the oldest block with one of these streams, among the blocks that keep only the lines of small
+    /// services. The search resumes where the previous one for these streams ended, so it reads few blocks.</summary>
     public StorePart? FindOldest(HashSet<StreamRow> wanted)
     {
         var streams = Streams.FindAll(stream => wanted.Contains(stream.Row));

@@ -25,8 +25,8 @@ internal sealed class MissingCounts(
     public IEnumerable<CountingNode> ListHolding(AlertRecord alert) =>
         affecting.Where(node => NodeRoster.IsMissing(node, now) && NodeSet.Contains(alert.Nodes, node.Slot));
 
-    /// <summary>Lists the missing nodes that could explain the alert. A stopped node counts as zero, but is listed if
-    /// it stopped shortly before the alert began.</summary>
+    /// <summary>Lists the nodes whose missing line counts could have caused the alert. A stopped node is assumed to
+    /// have no matching lines, but is listed if it stopped shortly before the alert began, or later.</summary>
     public IEnumerable<CountingNode> ListSuspects(AlertRecord alert) => affecting
         .Where(node => NodeRoster.IsMissing(node, now)
             || alert.ActiveAt - node.StatusSince < windowMs + AlertLimits.DoubtMsMax)

@@ -47,7 +47,8 @@ internal static class Replacements
         }
     }
 
-    /// <summary>Marks the created containers that are replacements. Call this after changing the record.</summary>
+    /// <summary>Marks the containers that a deploy has created in place of a running one, but has not started. Call
+    /// this after each change to the engine record.</summary>
     public static void Update(EngineRecord record)
     {
         foreach (var created in record.Containers.Values.Where(known => known.Phase == ContainerPhase.Created))

@@ -118,7 +118,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         using var nodes = new AuditCounts(cluster, selector, cancel);
         var problems = ListAbsent(since);
 
-        // Each node returns the hours since the given one, and earlier hours for which it has sent lines since then.
+        // Each node returns its hourly line counts from the start of the period on. It also returns the count of an
+        // earlier hour if it sent lines with timestamps in that hour during the period.
         var counts = await nodes.CountAsync((int)(since - DateTimeOffset.UnixEpoch).TotalHours);
         var scope = new AuditScope(counts, readsAll, queries)
         {

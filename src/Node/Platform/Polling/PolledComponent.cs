@@ -49,7 +49,8 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
     protected abstract TimeSpan PeriodOf(TOptions options);
 
     /// <summary>Polls once, and exports the result. Never called concurrently.</summary>
-    /// <exception cref="ComponentException">The resource cannot be read. Nothing has changed.</exception>
+    /// <exception cref="ComponentException">The resource, or a part of it, cannot be read. The parts that were read may
+    /// already have been exported.</exception>
     protected abstract ValueTask LookAsync(TOptions options, CancellationToken cancel);
 
     /// <summary>Polls at once, because dependent components cannot be evaluated without the result. The new arguments

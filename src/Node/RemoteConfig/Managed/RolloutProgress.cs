@@ -13,7 +13,8 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the command waits for an unreachable node, or for the last hosts after the outcome.</summary>
+    /// <summary>How long the command retries an unreachable node. Also how long it waits, after the rollout has ended,
+    /// for the remaining hosts to apply the resulting revision.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private Screen Screen => client.Screen;

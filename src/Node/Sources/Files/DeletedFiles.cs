@@ -117,7 +117,8 @@ internal sealed class DeletedFiles(
         }
     }
 
-    /// <returns>The nearest fixed folder of a glob at or above a folder; null if there is none.</returns>
+    /// <returns>Returns the folder, or its nearest ancestor, that is a root; null if there is none. A root is the
+    /// folder of a glob before its first wildcard.</returns>
     private static string? FindRoot(string? folder, HashSet<string> roots)
     {
         while (folder is not null && !roots.Contains(folder)) folder = Path.GetDirectoryName(folder);

@@ -17,8 +17,8 @@ internal enum OfferState
     /// <summary>The writer of the current attempt has them. Its outcome will say whether it pushed them.</summary>
     Uploaded,
 
-    /// <summary>They may have been pushed, so a writer queries the endpoint before it pushes them. This state is
-    /// final.</summary>
+    /// <summary>The offer's fragments may have been pushed, so a writer queries the endpoint before it pushes them. The
+    /// offer never leaves this state.</summary>
     InDoubt,
 }
 

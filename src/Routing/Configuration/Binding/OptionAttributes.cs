@@ -31,7 +31,8 @@ public sealed class BlockAttribute(string name) : Attribute
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class BlockSequenceAttribute : Attribute;
 
-/// <summary>The name under which a record is a member of a block sequence.</summary>
+/// <summary>Gives an options record its block name, such as <c>stage.json</c>, so that it can appear in a property with
+/// <see cref="BlockSequenceAttribute"/>.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class BlockNameAttribute(string name) : Attribute
 {

@@ -55,7 +55,7 @@ public sealed class AttributeSyntax(string name, SourcePlace namePlace, Expressi
 }
 
 /// <summary>The label of a block.</summary>
-/// <param name="Text">A valid identifier, or empty.</param>
+/// <param name="Text">A valid identifier. The parser treats an empty label as no label.</param>
 /// <param name="Place">The location of the label, including the quotes.</param>
 public sealed record LabelSyntax(string Text, SourcePlace Place);
 

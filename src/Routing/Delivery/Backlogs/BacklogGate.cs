@@ -42,7 +42,8 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
         lock (_gate) _intakes.Remove(destination);
     }
 
-    /// <summary>Requests a review if a limit is near. Call it when backlogs may have changed.</summary>
+    /// <summary>Has the blocked sources checked again if the spool or a backlog is near its size limit. Call it when
+    /// backlogs may have changed.</summary>
     public void Wake()
     {
         if (IsNearLimit) Changed.Set();

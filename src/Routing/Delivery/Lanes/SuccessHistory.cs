@@ -114,8 +114,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         if (result == UrlTest.Succeeded) Tested?.Invoke();
     }
 
-    /// <summary>Records whether the URL has accepted the invalid test request of <c>weir doctor</c>. This flag never
-    /// holds back a lane.</summary>
+    /// <summary>Records whether the URL returned success for the deliberately invalid request of <c>weir doctor</c>,
+    /// which a real receiver would reject. The flag only causes a warning, and never pauses delivery.</summary>
     /// <returns>False if the flag already had this value.</returns>
     public bool TrySetFlagged(KnownUrl url, bool isFlagged)
     {

@@ -200,8 +200,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
         }
     }
 
-    /// <summary>Call it once the records of a closed side lane are deleted, so that streams may be moved
-    /// again.</summary>
+    /// <summary>Allows streams to be assigned to side lanes again. Call it after the stored records of a closed side
+    /// lane have been deleted.</summary>
     public void NoteForgotten()
     {
         lock (_gate) _isForgetting = false;

@@ -17,7 +17,8 @@ internal readonly record struct LineShape(
     /// <summary>Whether the line always begins a new entry, whatever precedes it.</summary>
     public bool BeginsEntry => IsRecord || HasHeader || Part >= TracePart.Uncaught;
 
-    /// <summary>Whether the text is one whole JSON object.</summary>
+    /// <summary>Whether the text looks like a JSON object: it starts with a brace and a quoted name, and ends with a
+    /// brace. The content is not validated.</summary>
     public static bool IsJson(ReadOnlySpan<byte> text) =>
         LogRecord.StartsJson(text) && text.TrimEnd(" \r\n"u8)[^1] == '}';
 

@@ -28,8 +28,8 @@ internal static class RequestLine
         return request.Method.IsEmpty || line.IndexOf("=\""u8) > 0 || line.IndexOf("{\""u8) >= 0 ? default : request;
     }
 
-    /// <summary>Returns one family for all requests that fail with the same gateway status. When a backend is down,
-    /// every path fails, and visitors and scanners choose the paths.</summary>
+    /// <summary>Returns one grouping hash for all requests with the same gateway status. The path is ignored, because
+    /// every path fails when a backend is down, and each would otherwise form its own error group.</summary>
     /// <returns>0 unless the status is 502, 503 or 504.</returns>
     public static ulong GetGatewayFamily(int status) =>
         status is >= 502 and <= 504 ? StableHash.Add((ulong)status, "gateway"u8) : 0;

@@ -145,8 +145,8 @@ internal struct GoTimeFields
         return location != null && year is >= 1 and <= 9998 ? seconds - OffsetAt(location, seconds) : seconds;
     }
 
-    /// <summary>Finds the UTC offset of a wall-clock time as Go does. Reading the wall time as UTC gives a first
-    /// offset, which gives the instant whose offset is used.</summary>
+    /// <summary>Finds the UTC offset of a wall-clock time as Go does. It looks up the offset as if the wall time
+    /// were UTC, subtracts that estimate, and returns the offset at the resulting instant.</summary>
     /// <remarks>So a wall time that occurs twice resolves to its first occurrence west of Greenwich, and to its second
     /// elsewhere.</remarks>
     private static long OffsetAt(TimeZoneInfo location, long wallSeconds) =>

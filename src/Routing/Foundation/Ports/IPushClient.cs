@@ -89,7 +89,8 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
 public interface IPushClient : IDisposable
 {
     /// <summary>Posts one body, given in pieces. Network failures are results, not exceptions.</summary>
-    /// <param name="tenant">The value of <c>X-Scope-OrgID</c>. With "", the header is not sent.</param>
+    /// <param name="tenant">The value of the tenant header: <c>X-Scope-OrgID</c>, or the headers that
+    /// <c>otelcol.auth.headers</c> forwards. With "", only the configured headers are sent.</param>
     /// <param name="mayLeave">Called right before the body is sent, because the process may have been suspended since
     /// the call. If it returns false, nothing is sent. If null, the body is always sent.</param>
     /// <exception cref="OperationCanceledException">Thrown only through <paramref name="cancel"/>. A timeout of the

@@ -32,8 +32,8 @@ public struct ScrapeCounts
 /// <see cref="End"/> or <see cref="Fail"/>.</remarks>
 public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules rules) : ISampleSink
 {
-    /// <summary>The maximum number of samples in one response, regardless of the configured limits. Each series takes
-    /// about 300 bytes.</summary>
+    /// <summary>The maximum number of samples that are kept from one response, regardless of the configured limits.
+    /// It applies separately to those that the rules drop. Each series takes about 300 bytes.</summary>
     public const int SamplesMax = 1_000_000;
 
     /// <summary>The most samples in one batch. They take 80 KB, which keeps the batch off the large object

@@ -19,7 +19,8 @@ public sealed class CompiledPipeline : IDisposable
         _compiler = compiler;
     }
 
-    /// <summary>Differs from that of an earlier pipeline if a component downstream has changed or gone since.</summary>
+    /// <summary>A counter that increases when the stages are recompiled and a downstream component has been changed or
+    /// removed in the same reload.</summary>
     internal int DownstreamVersion { get; set; }
 
     /// <exception cref="ComponentException">A stage's arguments cannot work.</exception>

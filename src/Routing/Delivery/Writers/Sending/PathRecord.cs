@@ -113,9 +113,9 @@ internal sealed class PathRecord(TimeProvider time)
     {
         public static readonly TimeSpan OutageMin = TimeSpan.FromSeconds(15);
 
-        /// <summary>Whether the end of an outage of this length wakes the lane. Each unsuccessful wake quadruples the
-        /// required length, because the lane may fail for its own reasons, and each push of a quiet neighbour would
-        /// otherwise wake it again.</summary>
+        /// <summary>Whether the lane ends its backoff early when an outage of this length ends. Each early retry that
+        /// fails quadruples the required length. Otherwise a lane that fails for its own reasons would retry whenever
+        /// another, rarely used lane succeeds.</summary>
         public bool IsWokenBy(TimeSpan outage) => outage.TotalSeconds >= OutageMin.TotalSeconds * Math.Pow(4, Wakes);
 
         public void WakeAfter(TimeSpan delay) =>

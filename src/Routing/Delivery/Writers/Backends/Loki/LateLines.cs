@@ -32,8 +32,8 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
         if (combined > _doubt) _doubt = combined;
     }
 
-    /// <summary>Refuses lines that Loki has rejected as too far behind. It rejects a repeat of a stored line in the
-    /// same way, so lines that an earlier attempt may have stored are unconfirmed.</summary>
+    /// <summary>Marks lines as undelivered after Loki rejected them as too far behind. Loki returns the same error for
+    /// a line that it already has, so lines that an earlier attempt may have stored are unconfirmed.</summary>
     public void RefuseRejected(int[] lines, in Settlement settled) => Refuse(lines, settled,
         isAbsent: entry => _doubt == Doubt.None || (_doubt == Doubt.NotFound && lookup.IsVisible(entry.Timestamp)));
 

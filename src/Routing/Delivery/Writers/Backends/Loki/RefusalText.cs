@@ -69,7 +69,8 @@ internal static class RefusalText
             examined.UnionWith(stream); // Loki has validated this stream's entries, so the stream is not blocked.
             if (error.Kind == ValidationKind.Labels)
             {
-                // Loki counts label errors by stream, so no entry count can confirm which OTLP streams it means.
+                // For label errors, Loki reports a number of streams, not of entries. If several OTLP streams could
+                // match the error, that number cannot tell which entries were rejected.
                 isAmbiguous |= isOtlp && stream.Length != streams.Find(error.Stream).Length;
                 continue;
             }

@@ -359,7 +359,8 @@ internal sealed class SampleSearch : EntrySearch
 
     private async ValueTask ProveAsync(int[] part, bool isInDoubt, CancellationToken cancel)
     {
-        // A lane sends in order, so if its earlier writer got as far as later samples, it had stored these.
+        // A lane sends in order. If a previous writer may have sent newer samples of a series, an out-of-order
+        // rejection suggests that the endpoint already has the samples in this part.
         var sides = Entries.ByStream(part).ToLookup(series => _isRetaken && _premise.IsFollowed(Entries[series[^1]]));
         await ProveAsync(Join(sides[false]), Reject, GiveUp, cancel);
         await ProveAsync(Join(sides[true]), PresumeOr(Reject), PresumeOr(GiveUp), cancel);

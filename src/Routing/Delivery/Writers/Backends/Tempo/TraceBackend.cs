@@ -19,7 +19,8 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
     /// by itself.</summary>
     private const int TracesMax = 500;
 
-    /// <summary>At a low pace, requests are smaller, so that the pace can soon follow a rise of the input.</summary>
+    /// <summary>A rate-limited request holds about SecondsPerRequest seconds of traces, and at least TracesMin. This
+    /// keeps the waits short, so the rate adapts quickly when the input rises.</summary>
     private const int TracesMin = 25, SecondsPerRequest = 4;
 
     private const int TraceIdField = 1;

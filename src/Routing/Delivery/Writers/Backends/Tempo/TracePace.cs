@@ -18,8 +18,9 @@ internal sealed class TracePace(TimeProvider time)
     /// it was.</summary>
     private const double OutageMin = 5;
 
-    /// <summary>After its first traces, a standalone node sends a backlog at most this many times faster than it
-    /// arose.</summary>
+    /// <summary>Unless <c>backlog_traces_per_second</c> is set, a standalone node sends a backlog at most this many
+    /// times faster than it accumulated. Its first traces are exempt, and the pace is never below twice the current
+    /// input rate.</summary>
     private const int SpeedUpMax = 20;
 
     private const int FirstTraces = 500;
