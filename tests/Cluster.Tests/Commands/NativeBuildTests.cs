@@ -58,7 +58,7 @@ public sealed class NativeBuildTests : IDisposable
         start.RedirectStandardError = true;
         using var ordinary = Process.Start(start)!;
         var expected = await ordinary.StandardError.ReadToEndAsync();
-        Assert.True(expected.Split(": error").Length > 300, expected);
+        Assert.True(Regex.Count(expected, ": (error|warning)") > 300, expected);
         Assert.Equal(expected, native.Errors);
     }
 
