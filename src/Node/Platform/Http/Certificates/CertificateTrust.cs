@@ -11,10 +11,14 @@ internal sealed class UntrustedCertificateException(string message) : Authentica
 /// while .NET accepts only a chain that ends in a root.</summary>
 /// <param name="anchors">The trusted certificates; null for those of the system.</param>
 /// <param name="purpose">The extended key usage that the chain must allow; null for any.</param>
+/// <seealso href="docs/decisions/0091-certificates-and-proxies.md"/>
 internal sealed class CertificateTrust(X509Certificate2Collection? anchors, string? purpose)
 {
     public const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
     public const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
+
+    /// <summary>Go's limit. Smaller keys have been factored, but the runtime accepts their signatures.</summary>
+    private const int RsaBitsMin = 1024;
 
     private const X509ChainStatusFlags UnknownIssuer =
         X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
@@ -179,6 +183,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         {
             if (BrokenSignatures.Contains(subject.SignatureAlgorithm.Value))
                 return Refuse(subject, "is signed with MD5 or an older hash: issue it again with SHA-256");
+            if (HasWeakKey(issuer))
+                return Refuse(issuer, $"has an RSA key of less than {RsaBitsMin} bits: replace this CA");
             if (peer.Host.Length > 0 && !NameConstraints.Allow(issuer, peer.Host) && !peer.HasHostAsAlternativeName)
                 return Refuse(issuer, $"has name constraints that do not allow {CertificateText.Quote(peer.Host)}");
         }
@@ -190,6 +196,12 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         }
 
         return new Verdict(null) { ExpiresAt = path.Min(certificate => certificate.NotAfter) };
+    }
+
+    private static bool HasWeakKey(X509Certificate2 authority)
+    {
+        using var key = authority.GetRSAPublicKey();
+        return key is not null && key.KeySize < RsaBitsMin;
     }
 
     private static Verdict Refuse(X509Certificate2 certificate, string defect) =>

@@ -6,7 +6,7 @@ namespace Weir.Node.Platform.Http.Certificates;
 
 /// <summary>The host names and addresses for which a CA may issue certificates (RFC 5280, section 4.2.1.10).</summary>
 /// <remarks>OpenSSL applies them to alternative names, and to a common name that has a dot and no wildcard. But .NET
-/// accepts any common name as the server's name.</remarks>
+/// accepts any common name as the server's name, and a wildcard can cover an excluded name.</remarks>
 internal static class NameConstraints
 {
     private const string Oid = "2.5.29.30";

@@ -17,7 +17,9 @@ internal sealed record PeerCertificate(X509Certificate2 Leaf, X509Chain? Handsha
     /// <summary>The additional certificates that the peer has sent with its leaf.</summary>
     public X509Certificate2Collection Sent => Handshake?.ChainPolicy.ExtraStore ?? [];
 
+    /// <summary>Whether the leaf lists the host itself, so that OpenSSL has applied the name constraints to it. A
+    /// wildcard does not count, because OpenSSL accepts one that covers an excluded name.</summary>
     public bool HasHostAsAlternativeName =>
         Uri.CheckHostName(Host) != UriHostNameType.Unknown
-        && Leaf.MatchesHostname(Host, allowWildcards: true, allowCommonName: false);
+        && Leaf.MatchesHostname(Host, allowWildcards: false, allowCommonName: false);
 }

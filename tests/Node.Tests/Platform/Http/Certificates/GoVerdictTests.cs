@@ -69,6 +69,8 @@ public sealed class GoVerdictTests
     [InlineData("sha1-ca-leaf+sha1-ca", "root", Rejects, Released)]
     [InlineData("sha1-ca-leaf", "sha1-ca", Accepts, null)]
     [InlineData("rsa1024-leaf+rsa1024", "root", Accepts, null)]
+    [InlineData("rsa512-leaf+rsa512", "root", Rejects, null)]
+    [InlineData("rsa512-root-leaf", "rsa512-root", Rejects, null)]
     // Names
     [InlineData("unnamed+issuing", "root", Rejects, Released)]
     [InlineData("limited-leaf+limited", "root", Accepts, null)]
@@ -78,6 +80,8 @@ public sealed class GoVerdictTests
     [InlineData("excluded+limited", "root", Rejects, null, "secret.logs.test")]
     [InlineData("eu-wildcard+limited", "root", Accepts, null, "loki.eu.logs.test")]
     [InlineData("wildcard+limited", "root", Rejects, AllowedHost)]
+    [InlineData("wildcard+limited", "root", Rejects, null, "secret.logs.test")]
+    [InlineData("wildcard", "limited", Rejects, null, "secret.logs.test")]
     public void A_chain_gets_the_verdict_of_Go_unless_its_row_has_a_reason(
         string chain, string anchors, bool goAccepts, string? difference, string host = "eu.logs.test")
     {
