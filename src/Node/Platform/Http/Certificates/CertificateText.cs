@@ -31,7 +31,9 @@ internal static class CertificateText
     public static string ListNames(X509Certificate2 certificate)
     {
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
-        return names is null ? certificate.Subject : string.Join(", ",
-            names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(address => address.ToString())));
+        if (names is null) return certificate.Subject;
+        var hosts = names.EnumerateDnsNames();
+        var addresses = names.EnumerateIPAddresses().Select(address => address.ToString());
+        return string.Join(", ", hosts.Concat(addresses));
     }
 }

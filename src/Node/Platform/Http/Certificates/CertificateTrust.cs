@@ -55,16 +55,17 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     public static DateTime VerifyServer(CertificateTrust[] trusts, PeerCertificate server)
     {
         var verdicts = Array.ConvertAll(trusts, trust => trust.Verify(server, mayDownload: false));
-        for (var i = 0; i < trusts.Length && !verdicts.Any(verdict => verdict.IsTrusted); i++)
+        for (var i = 0; i < trusts.Length; i++)
         {
+            if (verdicts.Any(verdict => verdict.IsTrusted)) break;
             var trust = trusts[i];
-            if (verdicts[i].LacksIssuer && !server.MustSendIssuers)
-                verdicts[i] = IssuerDownloads.Allow(() => trust.Verify(server, mayDownload: true));
+            var needsDownload = verdicts[i].LacksIssuer && !server.MustSendIssuers;
+            if (needsDownload) verdicts[i] = IssuerDownloads.Allow(() => trust.Verify(server, mayDownload: true));
         }
 
         var best = verdicts.FirstOrDefault(verdict => verdict.IsTrusted, verdicts[0]);
-        return best.IsTrusted ? best.ExpiresAt
-            : throw new UntrustedCertificateException($"the server's certificate is not trusted: {best.Problem}");
+        if (best.IsTrusted) return best.ExpiresAt;
+        throw new UntrustedCertificateException($"the server's certificate is not trusted: {best.Problem}");
     }
 
     /// <summary>Applies Weir's additional rules to a handshake whose chain the runtime has found valid.</summary>
@@ -84,8 +85,10 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         if (certificate is not X509Certificate2 leaf) return Rejected + "none was presented";
         var verdict = Verify(new PeerCertificate(leaf, presented), mayDownload: false);
         if (verdict.IsTrusted) return null;
-        return Rejected + verdict.Problem + (verdict.LacksIssuer
-            ? "; if that is an intermediate CA, append its certificate to the client's certificate file" : "");
+        var advice = verdict.LacksIssuer
+            ? "; if that is an intermediate CA, append its certificate to the client's certificate file"
+            : "";
+        return Rejected + verdict.Problem + advice;
     }
 
     private Verdict Verify(PeerCertificate peer, bool mayDownload)
@@ -108,7 +111,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         var namesakes = anchors.GroupBy(anchor => anchor.Subject).Where(group => group.Count() > 1);
         foreach (var anchor in namesakes.SelectMany(group => group))
         {
-            if (!peer.Sent.Append(peer.Leaf).Any(sent => sent.Issuer == anchor.Subject)) continue;
+            var isNamedAsIssuer = peer.Sent.Append(peer.Leaf).Any(sent => sent.Issuer == anchor.Subject);
+            if (!isNamedAsIssuer) continue;
             var alone = new CertificateTrust([anchor], purpose);
             yield return alone.Build(peer, alone.CreatePolicy());
         }
@@ -151,23 +155,27 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     {
         var known = anchors ?? ReadSystemStore(StoreName.CertificateAuthority);
         // Equals would compare only the issuer and the serial number, which anyone can copy.
-        var anchor = chain.FindIndex(element => known.Any(
+        var anchorIndex = chain.FindIndex(element => known.Any(
             trusted => trusted.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)));
-        var path = anchor < 0 ? chain : chain[..(anchor + 1)];
+        var hasAnchor = anchorIndex >= 0;
+        var path = hasAnchor ? chain[..(anchorIndex + 1)] : chain;
         var certificates = path.ConvertAll(element => element.Certificate);
-        if (isValidToRoot && (anchor >= 0 || anchors is null)) return JudgeValidPath(peer, certificates, known);
+        // Without configured anchors, the root of a valid chain is one of the system's.
+        var isAnchored = hasAnchor || anchors is null;
+        if (isValidToRoot && isAnchored) return JudgeValidPath(peer, certificates, known);
 
+        // The runtime also fails a chain whose anchor is not a root, so only a defect up to the anchor counts.
         foreach (var element in path)
         {
             var defect = FindDefect(element, isIssuer: element != path[0]);
             if (defect is null) continue;
-            return Refuse(element.Certificate, defect) with
+            return Reject(element.Certificate, defect) with
             {
                 HasOutdatedIssuer = !certificates.Skip(1).All(IsCurrent),
             };
         }
 
-        if (anchor >= 0) return JudgeValidPath(peer, certificates, known);
+        if (hasAnchor) return JudgeValidPath(peer, certificates, known);
         var last = chain[^1].Certificate;
         var problem = $"{CertificateText.Describe(chain[0].Certificate)} leads to the unknown issuer "
             + CertificateText.Quote(last.Issuer);
@@ -182,17 +190,19 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         foreach (var (subject, issuer) in path.Zip(path.Skip(1)))
         {
             if (BrokenSignatures.Contains(subject.SignatureAlgorithm.Value))
-                return Refuse(subject, "is signed with MD5 or an older hash: issue it again with SHA-256");
+                return Reject(subject, "is signed with MD5 or an older hash: issue it again with SHA-256");
             if (HasWeakKey(issuer))
-                return Refuse(issuer, $"has an RSA key of less than {RsaBitsMin} bits: replace this CA");
-            if (peer.Host.Length > 0 && !NameConstraints.Allow(issuer, peer.Host) && !peer.HasHostAsAlternativeName)
-                return Refuse(issuer, $"has name constraints that do not allow {CertificateText.Quote(peer.Host)}");
+                return Reject(issuer, $"has an RSA key of less than {RsaBitsMin} bits: replace this CA");
+            var isHostForbidden = peer.Host.Length > 0 && !NameConstraints.Allow(issuer, peer.Host);
+            if (isHostForbidden && !peer.HasHostAsAlternativeName)
+                return Reject(issuer, $"has name constraints that do not allow {CertificateText.Quote(peer.Host)}");
         }
 
         foreach (var intermediate in path.Skip(1).SkipLast(1))
         {
-            if (peer.MustSendIssuers && !peer.Sent.Concat(known).Any(other => CanReplace(other, intermediate)))
-                return Refuse(intermediate, "is an intermediate CA that the server does not send");
+            var isMissing = peer.MustSendIssuers
+                && !peer.Sent.Concat(known).Any(other => CanReplace(other, intermediate));
+            if (isMissing) return Reject(intermediate, "is an intermediate CA that the server does not send");
         }
 
         return new Verdict(null) { ExpiresAt = path.Min(certificate => certificate.NotAfter) };
@@ -204,7 +214,7 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         return key is not null && key.KeySize < RsaBitsMin;
     }
 
-    private static Verdict Refuse(X509Certificate2 certificate, string defect) =>
+    private static Verdict Reject(X509Certificate2 certificate, string defect) =>
         new($"{CertificateText.Describe(certificate)} {defect}");
 
     /// <summary>Whether another certificate is a valid copy of the same CA. The runtime prefers cached issuers, so a

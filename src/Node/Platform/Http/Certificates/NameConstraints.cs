@@ -30,7 +30,9 @@ internal static class NameConstraints
             var constraints = new AsnReader(extension, AsnEncodingRules.BER).ReadSequence();
             var permitted = MatchSubtrees(constraints, Permitted, host);
             var excluded = MatchSubtrees(constraints, Excluded, host);
-            return (permitted.Count == 0 || permitted.Contains(true)) && !excluded.Contains(true);
+            // Without a permitted subtree of the host's kind, every host of that kind is permitted.
+            var isPermitted = permitted.Count == 0 || permitted.Contains(true);
+            return isPermitted && !excluded.Contains(true);
         }
         catch (AsnContentException)
         {

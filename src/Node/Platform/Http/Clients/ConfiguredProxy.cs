@@ -10,15 +10,15 @@ internal sealed class ConfiguredProxy : IWebProxy
 {
     private readonly Uri? _forHttp;
     private readonly Uri? _forHttps;
-    private readonly NoProxyList _without;
-    private readonly bool _spareLoopback;
+    private readonly NoProxyList _noProxy;
+    private readonly bool _bypassesLoopback;
 
-    private ConfiguredProxy(string forHttp, string forHttps, string without, bool spareLoopback)
+    private ConfiguredProxy(string forHttp, string forHttps, string noProxy, bool bypassLoopback)
     {
-        _forHttp = AddressOf(forHttp, out var httpUser);
-        _forHttps = AddressOf(forHttps, out var httpsUser);
-        _without = new NoProxyList(without);
-        _spareLoopback = spareLoopback;
+        _forHttp = ParseAddress(forHttp, out var httpUser);
+        _forHttps = ParseAddress(forHttps, out var httpsUser);
+        _noProxy = new NoProxyList(noProxy);
+        _bypassesLoopback = bypassLoopback;
         Credentials = new UrlCredentials((_forHttp, httpUser), (_forHttps, httpsUser));
     }
 
@@ -34,10 +34,10 @@ internal sealed class ConfiguredProxy : IWebProxy
     public void Authorize(HttpRequestMessage request, bool isProxied)
     {
         var server = request.RequestUri!;
-        var isRead = isProxied && server.Scheme == Uri.UriSchemeHttp && _forHttp!.Scheme is "http" or "https";
+        var isReadByProxy = isProxied && server.Scheme == Uri.UriSchemeHttp && _forHttp!.Scheme is "http" or "https";
         // A redirected request still has the header. It is cleared, because there may be no proxy to remove it.
         if (_forHttp is not null && BasicOf(_forHttp) is { } basic)
-            request.Headers.ProxyAuthorization = isRead ? basic : null;
+            request.Headers.ProxyAuthorization = isReadByProxy ? basic : null;
     }
 
     /// <summary>Adds the proxy's credentials to the runtime's own CONNECT request, which is visible only while a
@@ -58,12 +58,19 @@ internal sealed class ConfiguredProxy : IWebProxy
         if (options.Url.Length > 0)
             return new ConfiguredProxy(options.Url, options.Url, options.NoProxy, options.NoProxy.Length > 0);
         if (!options.FromEnvironment) return null;
-        var (forHttps, without) = (Read("HTTPS_PROXY"), Read("NO_PROXY"));
-        if (!options.IsForGrpc) return new ConfiguredProxy(Read("HTTP_PROXY"), forHttps, without, spareLoopback: true);
-        return forHttps.Length > 0 ? new ConfiguredProxy(forHttps, forHttps, without, spareLoopback: true) : null;
+        var forHttps = Read("HTTPS_PROXY");
+        var noProxy = Read("NO_PROXY");
+        if (!options.IsForGrpc) return new ConfiguredProxy(Read("HTTP_PROXY"), forHttps, noProxy, bypassLoopback: true);
+        // gRPC uses HTTPS_PROXY for every connection, also without TLS.
+        return forHttps.Length > 0 ? new ConfiguredProxy(forHttps, forHttps, noProxy, bypassLoopback: true) : null;
 
-        string Read(string name) =>
-            variable(name) is { Length: > 0 } value ? value : variable(name.ToLowerInvariant()) ?? "";
+        string Read(string name)
+        {
+            // An empty HTTP_PROXY must not hide http_proxy.
+            var value = variable(name);
+            if (!string.IsNullOrEmpty(value)) return value;
+            return variable(name.ToLowerInvariant()) ?? "";
+        }
     }
 
     /// <summary>Explains why a failed connection did not use the proxy of the environment, as curl would have.
@@ -73,7 +80,7 @@ internal sealed class ConfiguredProxy : IWebProxy
     {
         if (options.Url.Length > 0) return null;
         var environment = From(new ProxyOptions { FromEnvironment = true }, variable)!;
-        if (server.IsLoopback || environment._without.Contains(server)) return null;
+        if (server.IsLoopback || environment._noProxy.Contains(server)) return null;
         var needsHttps = options.IsForGrpc || server.Scheme == Uri.UriSchemeHttps;
         if (needsHttps && environment._forHttps is null)
             return environment._forHttp is null ? null : "HTTP_PROXY is ignored: this endpoint needs HTTPS_PROXY";
@@ -84,15 +91,16 @@ internal sealed class ConfiguredProxy : IWebProxy
     public Uri? GetProxy(Uri destination) => destination.Scheme == Uri.UriSchemeHttps ? _forHttps : _forHttp;
 
     public bool IsBypassed(Uri host) =>
-        GetProxy(host) is null || (_spareLoopback && host.IsLoopback) || _without.Contains(host);
+        GetProxy(host) is null || (_bypassesLoopback && host.IsLoopback) || _noProxy.Contains(host);
 
     /// <returns>The proxy's URL without its credentials, because the runtime shows the URL in error messages.</returns>
-    private static Uri? AddressOf(string text, out NetworkCredential? user)
+    private static Uri? ParseAddress(string text, out NetworkCredential? user)
     {
         user = null;
         if (text.Length == 0) return null;
         if (!text.Contains("://", StringComparison.Ordinal)) text = "http://" + text;
-        if (ProxyOptions.ParseUrl(text) is not { } address) return null;
+        var address = ProxyOptions.ParseUrl(text);
+        if (address is null) return null;
         user = UserInfo.Of(address);
         return UserInfo.Without(address);
     }

@@ -40,11 +40,11 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
             ServerName = _serverName.Length == 0 && _hasConnectHeaders ? url.IdnHost : _serverName,
             AlwaysTunnels = options.Proxy.IsForGrpc || _hasConnectHeaders || _serverName.Length > 0,
         }.AttachTo(request);
-        var hasFallback = _hasConnectHeaders || _serverName.Length > 0
-            ? !isSecure : isSecure && request.Headers.Host is not null;
+        var prefersTunnel = _hasConnectHeaders || _serverName.Length > 0;
+        var hasFallback = prefersTunnel ? !isSecure : isSecure && request.Headers.Host is not null;
         // gRPC always tunnels, and verifies the certificate against its authority, which is the Host header.
-        return hasFallback && !options.Proxy.IsForGrpc
-            ? SendEitherWayAsync(request, isSecure, cancel) : base.SendAsync(request, cancel);
+        if (!hasFallback || options.Proxy.IsForGrpc) return base.SendAsync(request, cancel);
+        return SendEitherWayAsync(request, isSecure, cancel);
     }
 
     private async Task<HttpResponseMessage> SendEitherWayAsync(
@@ -52,7 +52,7 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
     {
         var url = request.RequestUri!;
         var server = $"{url.Scheme}://{url.Authority}";
-        var choice = Recall(server);
+        var choice = GetChoice(server);
         if (choice != Choice.Fallback)
         {
             var first = await TryFirstAsync(request, isSecure, choice, cancel);
@@ -68,7 +68,7 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
             if (first is not null)
             {
                 // With AlwaysSendsHost, both ways share their connections, so a response proves nothing.
-                if (choice != Choice.First && !options.AlwaysSendsHost) Remember(server, Choice.First);
+                if (choice != Choice.First && !options.AlwaysSendsHost) SetChoice(server, Choice.First);
                 return first;
             }
         }
@@ -84,7 +84,7 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
         }
         finally
         {
-            if (next != choice) Remember(server, next);
+            if (next != choice) SetChoice(server, next);
         }
     }
 
@@ -112,14 +112,14 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
     private static bool IsNoTunnel(HttpRequestException failure) =>
         failure is ProxyException { Refusal: not TunnelRefusal.None };
 
-    private Choice Recall(string server)
+    private Choice GetChoice(string server)
     {
         if (!_choices.TryGetValue(server, out var decision)) return Choice.Untried;
         var hasExpired = decision.Choice == Choice.Fallback && time.GetElapsedTime(decision.At) >= FallbackLifetime;
         return hasExpired ? Choice.Untried : decision.Choice;
     }
 
-    private void Remember(string server, Choice choice)
+    private void SetChoice(string server, Choice choice)
     {
         if (_choices.Count >= ServersMax) _choices.Clear();
         _choices[server] = new Decision(choice, time.GetTimestamp());

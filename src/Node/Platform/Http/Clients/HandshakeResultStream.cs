@@ -68,17 +68,23 @@ internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? o
         }
     }
 
-    private IOException Explain(IOException? failure) =>
-        attempt.Rejection = ClientCertificateException.FromAlert(failure, own) ?? attempt.Rejection ?? Guess(failure);
+    private IOException Explain(IOException? failure)
+    {
+        var alert = ClientCertificateException.FromAlert(failure, own);
+        var rejection = alert ?? attempt.Rejection ?? GuessCause(failure);
+        attempt.Rejection = rejection;
+        return rejection;
+    }
 
     /// <summary>Guesses why the connection ended without an alert. Some servers send none, and a reset can overtake
     /// one.</summary>
-    private IOException Guess(IOException? failure)
+    private IOException GuessCause(IOException? failure)
     {
         if (failure?.GetBaseException() is CryptographicException) return failure;
-        var text = "the server closed the connection after the TLS handshake, without a response: it may " + (
-            own is null ? "require a client certificate"
-            : $"have rejected our client certificate {CertificateText.Describe(own)}");
+        var guess = own is null
+            ? "require a client certificate"
+            : $"have rejected our client certificate {CertificateText.Describe(own)}";
+        var text = "the server closed the connection after the TLS handshake, without a response: it may " + guess;
         // An HTTP/2 server sends data first. With HTTP/1.1, a server that fails on the request looks the same as a
         // rejection.
         return own is not null || _isHttp2 ? new ClientCertificateException(text) : new IOException(text);

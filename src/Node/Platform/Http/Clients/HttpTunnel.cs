@@ -40,7 +40,8 @@ internal static class HttpTunnel
     public static async Task OpenAsync(Stream stream, Uri proxy, byte[] request, CancellationToken cancel)
     {
         await stream.WriteAsync(request, cancel);
-        var lines = (await ReadHeadAsync(stream, cancel)).Split('\n', StringSplitOptions.TrimEntries);
+        var head = await ReadHeadAsync(stream, cancel);
+        var lines = head.Split('\n', StringSplitOptions.TrimEntries);
         var words = lines[0].Split(' ', 3);
         _ = int.TryParse(words.ElementAtOrDefault(1), CultureInfo.InvariantCulture, out var status);
         if (status is >= 200 and < 300) return;
@@ -69,10 +70,11 @@ internal static class HttpTunnel
         // Byte by byte: what follows the empty line belongs to the server behind the proxy.
         while (head.Count < HeadBytesMax)
         {
-            if (await stream.ReadAsync(next, cancel) == 0) break;
+            var read = await stream.ReadAsync(next, cancel);
+            if (read == 0) break;
             head.Add(next[0]);
-            if (head is [.., (byte)'\n', (byte)'\n'] or [.., (byte)'\n', (byte)'\r', (byte)'\n'])
-                return Encoding.Latin1.GetString(head.ToArray());
+            var endsWithEmptyLine = head is [.., (byte)'\n', (byte)'\n'] or [.., (byte)'\n', (byte)'\r', (byte)'\n'];
+            if (endsWithEmptyLine) return Encoding.Latin1.GetString(head.ToArray());
         }
 
         return "";

@@ -57,7 +57,7 @@ internal sealed class TlsMaterial
     public SslClientAuthenticationOptions ToClientOptions() => new()
     {
         TargetHost = _options.ServerName.Length > 0 ? _options.ServerName : null,
-        EnabledSslProtocols = Protocols(_options.VersionMin) & ~NewerThan(_options.VersionMax),
+        EnabledSslProtocols = GetProtocolsFrom(_options.VersionMin) & ~GetProtocolsAfter(_options.VersionMax),
         RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
             VerifyServer(sender, certificate, chain, errors, _options.TrustsSystemToo, _probe),
         CertificateChainPolicy = SystemTrust.CreatePolicy(),
@@ -73,7 +73,7 @@ internal sealed class TlsMaterial
     {
         var options = ToClientOptions();
         options.TargetHost = host;
-        options.EnabledSslProtocols |= Protocols(TlsVersion.Default);
+        options.EnabledSslProtocols |= GetProtocolsFrom(TlsVersion.Default);
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
             VerifyServer(sender, certificate, chain, errors, trustsSystemToo: true, observer: null);
         return options;
@@ -86,15 +86,23 @@ internal sealed class TlsMaterial
         var trust = new CertificateTrust(_authorities, CertificateTrust.ClientPurpose);
         return new SslServerAuthenticationOptions
         {
-            EnabledSslProtocols = Protocols(_options.VersionMin),
+            EnabledSslProtocols = GetProtocolsFrom(_options.VersionMin),
             ServerCertificateContext = _own,
             ClientCertificateRequired = _authorities is not null,
             AllowTlsResume = _authorities is null, // a resumed session lacks the client's intermediates
             CertificateChainPolicy = trust.CreatePolicy(),
             RemoteCertificateValidationCallback = _authorities is null ? null : (_, certificate, chain, _) =>
-                trust.FindClientProblem(certificate, chain) is { } problem
-                    ? throw new UntrustedCertificateException(problem) : true,
+                VerifyClient(trust, certificate, chain),
         };
+    }
+
+    /// <exception cref="UntrustedCertificateException">The client is rejected. Unlike a result of false, the exception
+    /// says why.</exception>
+    private static bool VerifyClient(CertificateTrust trust, X509Certificate? certificate, X509Chain? chain)
+    {
+        var problem = trust.FindClientProblem(certificate, chain);
+        if (problem is not null) throw new UntrustedCertificateException(problem);
+        return true;
     }
 
     /// <param name="errors">The errors that the runtime found in the name, and in its chain to the system's
@@ -114,10 +122,15 @@ internal sealed class TlsMaterial
         };
         observer?.NotePresented(leaf, server.Sent);
         var trustsSystem = trustsSystemToo || _authorities is null;
-        if (trustsSystem && errors == SslPolicyErrors.None && SystemTrust.TryConfirm(server, out var expiry))
+        if (trustsSystem && errors == SslPolicyErrors.None)
         {
-            observer?.NoteVerified(expiry);
-            return true;
+            // The runtime has already built a valid chain to a root of the system, so no second one is needed.
+            var isConfirmed = SystemTrust.TryConfirm(server, out var confirmedUntil);
+            if (isConfirmed)
+            {
+                observer?.NoteVerified(confirmedUntil);
+                return true;
+            }
         }
 
         if (_options.InsecureSkipVerify) return true;
@@ -129,7 +142,7 @@ internal sealed class TlsMaterial
 
         var own = new CertificateTrust(_authorities, CertificateTrust.ServerPurpose);
         CertificateTrust[] trusts = trustsSystem && _authorities is not null ? [own, SystemTrust] : [own];
-        expiry = CertificateTrust.VerifyServer(trusts, server);
+        var expiry = CertificateTrust.VerifyServer(trusts, server);
         observer?.NoteVerified(expiry);
         return true;
     }
@@ -160,14 +173,15 @@ internal sealed class TlsMaterial
     {
         var pem = _options.CaFile.Length > 0 ? PemFile.Read(_options.CaFile) : _options.CaPem;
         var authorities = PemFile.ParseBundle(pem);
-        return authorities.Count > 0 ? authorities : throw new CryptographicException(
+        if (authorities.Count > 0) return authorities;
+        throw new CryptographicException(
             "the CA PEM contains no certificate: expected an intact block that begins with BEGIN CERTIFICATE");
     }
 
-    private static SslProtocols NewerThan(TlsVersion most) =>
-        most is TlsVersion.Default or TlsVersion.Tls13 ? SslProtocols.None : Protocols(most + 1);
+    private static SslProtocols GetProtocolsAfter(TlsVersion most) =>
+        most is TlsVersion.Default or TlsVersion.Tls13 ? SslProtocols.None : GetProtocolsFrom(most + 1);
 
-    private static SslProtocols Protocols(TlsVersion least)
+    private static SslProtocols GetProtocolsFrom(TlsVersion least)
     {
         const SslProtocols modern = SslProtocols.Tls12 | SslProtocols.Tls13;
 #pragma warning disable SYSLIB0039, CA5397 // the operator configured an old TLS version

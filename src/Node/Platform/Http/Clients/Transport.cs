@@ -76,10 +76,11 @@ internal sealed class Transport : HttpMessageHandler
         var proxy = FindProxy(request);
         var isProxied = proxy is not null && IsLeftToRuntime(request, attempt, proxy);
         _proxy?.Authorize(request, isProxied);
-        var dialled = IsSecure(request) ? _secure : _plain;
+        var ownPool = IsSecure(request) ? _secure : _plain;
+        var pool = isProxied ? _proxied : ownPool;
         try
         {
-            var response = await (isProxied ? _proxied : dialled).Value.SendAsync(request, cancel);
+            var response = await pool.Value.SendAsync(request, cancel);
             if (response.StatusCode == HttpStatusCode.Forbidden && isProxied && !IsSecure(request))
                 request.Options.Set(ForwardingProxy, proxy!.Authority);
             if (response.StatusCode == HttpStatusCode.BadRequest && IsSecure(request) && _tls.OwnCertificate is { } own)
@@ -93,6 +94,7 @@ internal sealed class Transport : HttpMessageHandler
         catch (HttpRequestException failure) when (failure.InnerException is ProxyException refused)
         {
             if (refused.Refusal != TunnelRefusal.Challenged) throw refused;
+            // Only the runtime can answer a Digest, NTLM or Negotiate challenge, so send the request again through it.
             _isChallenged = true;
             if (!IsLeftToRuntime(request, attempt, proxy!)) throw refused;
             attempt.Step = ConnectionStep.None;
@@ -125,23 +127,25 @@ internal sealed class Transport : HttpMessageHandler
         if (proxy.Scheme == SocksTunnel.Scheme || HasOtherName(request, attempt)) return false;
         if (proxy.Scheme is "socks4" or "socks4a") return true;
         if (proxy.Scheme is not ("http" or "https")) return false;
-        return IsSecure(request) ? _isChallenged && _options.ConnectHeaders.Count == 0 : !attempt.AlwaysTunnels;
+        if (!IsSecure(request)) return !attempt.AlwaysTunnels;
+        // The runtime can answer the proxy's challenge, but it cannot add headers to CONNECT.
+        return _isChallenged && _options.ConnectHeaders.Count == 0;
     }
 
     /// <returns>Null if the failure already names its step.</returns>
     private HttpRequestException? Explain(HttpRequestException failure, ConnectionAttempt attempt, Uri? proxy)
     {
         var error = failure.HttpRequestError;
-        if (proxy is not null && (error == HttpRequestError.ProxyTunnelError || attempt.Step == ConnectionStep.Proxy))
-            return new ProxyException(proxy, failure);
+        var hasProxyFailed = error == HttpRequestError.ProxyTunnelError || attempt.Step == ConnectionStep.Proxy;
+        if (proxy is not null && hasProxyFailed) return new ProxyException(proxy, failure);
         // The runtime reports a handshake that fails inside the connect callback as a connection error.
         if (error == HttpRequestError.ConnectionError && attempt.Step == ConnectionStep.Handshake)
             error = HttpRequestError.SecureConnectionError;
         // After a rejection, the runtime may only report that it has disposed of the connection.
         var rejection = attempt.Rejection ?? ClientCertificateException.FromAlert(failure, _tls.OwnCertificate);
         if (rejection is not null) return new HttpRequestException(error, rejection.Message, rejection);
-        return error == failure.HttpRequestError
-            ? null : new HttpRequestException(error, failure.Message, failure.InnerException);
+        if (error == failure.HttpRequestError) return null;
+        return new HttpRequestException(error, failure.Message, failure.InnerException);
     }
 
     private HttpMessageInvoker CreatePool(ConfiguredProxy? proxy, bool usesTls)
@@ -167,7 +171,8 @@ internal sealed class Transport : HttpMessageHandler
         var attempt = ConnectionAttempt.Get(request);
         var target = new DnsEndPoint(context.DnsEndPoint.Host.Trim('[', ']'), context.DnsEndPoint.Port);
         Stream stream;
-        if (FindProxy(request) is { } proxy)
+        var proxy = FindProxy(request);
+        if (proxy is not null)
         {
             attempt.Step = ConnectionStep.Proxy;
             stream = await OpenTunnelAsync(proxy, target, request, cancel);
@@ -206,7 +211,8 @@ internal sealed class Transport : HttpMessageHandler
         var address = new DnsEndPoint(proxy.IdnHost, proxy.Port < 0 ? SocksTunnel.Port : proxy.Port);
         try
         {
-            return await _connector.ConnectAsync(address, await _connector.ResolveAsync(address, cancel), cancel);
+            var addresses = await _connector.ResolveAsync(address, cancel);
+            return await _connector.ConnectAsync(address, addresses, cancel);
         }
         catch (SocketException failure)
         {
@@ -227,7 +233,8 @@ internal sealed class Transport : HttpMessageHandler
                 stream = await Dialer.SecureAsync(stream, _tls.ToProxyOptions(proxy.IdnHost), cancel);
             if (proxy.Scheme == SocksTunnel.Scheme)
             {
-                await SocksTunnel.OpenAsync(stream, target, _proxy!.Credentials?.GetCredential(proxy, "Basic"), cancel);
+                var user = _proxy!.Credentials?.GetCredential(proxy, "Basic");
+                await SocksTunnel.OpenAsync(stream, target, user, cancel);
             }
             else
             {
