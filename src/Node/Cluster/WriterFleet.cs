@@ -260,7 +260,7 @@ internal sealed class WriterFleet : IFleet
                 AtMs = pause.ChangedAt.ToUnixTimeMilliseconds(),
                 Lane = new() { Id = pause.Lane, IsPaused = pause.IsPaused },
             });
-            intake.LookAgain();
+            intake.WakeOffers();
         }
 
         delivery.Pauses.Changed += Decide;

@@ -51,7 +51,10 @@ internal sealed class OfferForwarder : LaneRunner
     public OfferForwarder(ILaneQueue lane, LaneKey offeredAs, WritersRoute route, WriterContext context, Random random)
         : base("forwarder", lane, endpoint: null, OfferLimits.LineBytesMax, context)
     {
-        (_lane, _offeredAs, _route, _random) = (lane, offeredAs, route, random);
+        _lane = lane;
+        _offeredAs = offeredAs;
+        _route = route;
+        _random = random;
         _time = context.Time;
         _book = new OutcomeBook(lane, context);
         _call = new LaneCall(route.Calls, context.Time);
@@ -65,34 +68,40 @@ internal sealed class OfferForwarder : LaneRunner
     public bool IsStopping => _stop.IsCancellationRequested;
 
     /// <summary>Updates the lane's status from any message of a writer.</summary>
-    public void NoteMessage(WriterMessage said, string address)
+    public void NoteMessage(WriterMessage message, string address)
     {
         ReleaseProposal();
         _route.Addresses.NoteWorking(address);
-        if (said.Waits || said.Heartbeat) _lane.Release();
-        if (said.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(said.PushTimeoutMs));
-        if (said.Demands)
+        if (message.Waits || message.Heartbeat) _lane.Release();
+        if (message.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(message.PushTimeoutMs));
+        if (message.Demands)
         {
             _mayBePaused = false;
-            _isHeld = said.ReportsProgress;
-            _route.HasOlderWriter = !said.ReportsProgress;
+            _isHeld = message.ReportsProgress;
+            _route.HasOlderWriter = !message.ReportsProgress;
         }
 
-        if (said.Demands || said.KnowsSideLanes) _writerKnowsSideLanes = said.KnowsSideLanes;
-        if (said.KnowsSideLanes) ReleaseSideTurn();
-        if (said.Trouble is not { } trouble) return;
+        if (message.Demands || message.KnowsSideLanes) _writerKnowsSideLanes = message.KnowsSideLanes;
+        if (message.KnowsSideLanes) ReleaseSideTurn();
+        var trouble = message.Trouble;
+        if (trouble is null) return;
         var state = LaneStates.Parse(trouble.State) ?? LaneState.Retrying;
         _mayBePaused = state == LaneState.Paused;
-        var fault = trouble.Fault is { } told
-            ? LaneErrors.Read(told, trouble.Text) : OlderLanes.ReadError(_lane.Key, state, trouble.Text);
+        // An older writer sends only a text, without a fault code.
+        var fault = trouble.Fault is not null
+            ? LaneErrors.Read(trouble.Fault, trouble.Text)
+            : OlderLanes.ReadError(_lane.Key, state, trouble.Text);
         if (_mayBePaused) Progress.Paused();
         else Progress.Troubled(state, fault, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
     }
 
     /// <inheritdoc cref="ILaneQueue.FindWitnessAsync"/>
-    public async ValueTask<Witness?> FindWitnessAsync() =>
-        await _lane.FindWitnessAsync(CancellationToken.None) is { } found
-            ? new Witness { Body = ByteString.CopyFrom(found.Body.Span), Contents = found.Facts.ToContents() } : null;
+    public async ValueTask<Witness?> FindWitnessAsync()
+    {
+        var found = await _lane.FindWitnessAsync(CancellationToken.None);
+        if (found is null) return null;
+        return new Witness { Body = ByteString.CopyFrom(found.Body.Span), Contents = found.Facts.ToContents() };
+    }
 
     /// <summary>Acknowledges the fragments that an attempt has finished, and schedules the next attempt.</summary>
     public void Conclude(OfferAttempt attempt)
@@ -102,14 +111,14 @@ internal sealed class OfferForwarder : LaneRunner
         if (attempt.Last is { } last)
         {
             _call.Finish(attempt.Proposal, last);
-            _delay = End(last, attempt.Proposal, attempt.Address);
+            _delay = HandleLastMessage(last, attempt.Proposal, attempt.Address);
         }
         else
         {
             _call.Close();
             _route.Addresses.NoteFailure(attempt.Address);
             ReleaseProposal();
-            _delay = Retry(_route.Addresses.NoteError(attempt.Address, attempt.Failure!));
+            _delay = ScheduleRetry(_route.Addresses.NoteError(attempt.Address, attempt.Failure!));
         }
 
         _offer.EndAttempt(attempt.Last);
@@ -149,7 +158,8 @@ internal sealed class OfferForwarder : LaneRunner
                 _offer.Begin(wasOffered: IsInDoubt);
             }
 
-            if (_book.TryRefuseFirst(InFlight)) continue;
+            var isRefused = _book.TryRefuseFirst(InFlight);
+            if (isRefused) continue;
             Progress.Sending(InFlight.Count);
             await ResumedAsync(cancel);
             await AwaitSideTurnAsync(cancel);
@@ -157,9 +167,10 @@ internal sealed class OfferForwarder : LaneRunner
             await _route.Calls.Uplink.Proposals.EnterAsync(_offer.ProposalBytes, cancel);
             _proposalBytes = _offer.ProposalBytes;
             _attempts++;
-            if (_route.Addresses.Choose(_owner) is { } address) return CreateAttempt(address, endCall);
+            var address = _route.Addresses.Choose(_owner);
+            if (address is not null) return CreateAttempt(address, endCall);
             ReleaseProposal();
-            _delay = Retry(_route.LinkTrouble() ?? LinkFaults.NotEnrolled.Create());
+            _delay = ScheduleRetry(_route.LinkTrouble() ?? LinkFaults.NotEnrolled.Create());
         }
     }
 
@@ -196,41 +207,46 @@ internal sealed class OfferForwarder : LaneRunner
     {
         var uplink = _route.Calls.Uplink;
         var proposal = _offer.CreateProposal(_offeredAs, uplink.OfferBytes);
-        (proposal.WantsRelay, proposal.KeepsCall) = (_owner is not null && _owner != address, _call.IsBusy);
-        (proposal.SetAsideRoom, proposal.IsSetAside) = (_lane.SetAsideRoom, _lane.Key.IsSetAside);
+        proposal.WantsRelay = _owner is not null && _owner != address;
+        proposal.KeepsCall = _call.IsBusy;
+        proposal.SetAsideRoom = _lane.SetAsideRoom;
+        proposal.IsSetAside = _lane.Key.IsSetAside;
         proposal.IsSide = _lane.Key.Side > 0;
         var lateBefore = UnixNanoseconds.Of(_time.GetUtcNow() - LokiLimits.LateAfter);
         var isLate = FragmentKinds.Of(_lane.Key.Destination) == FragmentKind.LokiPush
             && InFlight.Exists(fragment => fragment.Facts.TimestampMin < lateBefore);
-        _isSplit = isLate || proposal.Fragments.Sum(one => (long)one.Contents.LineBytes) > OfferLimits.LineBytesMax;
+        _isSplit = isLate || SumLineBytes(proposal) > OfferLimits.LineBytesMax;
         return new OfferAttempt(this, _offer, proposal, address, _call.Open(address, cancel), uplink);
     }
 
+    private static long SumLineBytes(Proposal proposal) =>
+        proposal.Fragments.Sum(fragment => (long)fragment.Contents.LineBytes);
+
     /// <returns>How long to wait before the next attempt.</returns>
-    private TimeSpan End(WriterMessage said, Proposal proposal, string address)
+    private TimeSpan HandleLastMessage(WriterMessage message, Proposal proposal, string address)
     {
-        switch (said.BodyCase)
+        switch (message.BodyCase)
         {
             case WriterMessage.BodyOneofCase.Outcome:
-                if (!said.IsRelayed) _owner = address;
-                NextTake = GetTakeLimit(said, proposal);
-                return Settle(said.Outcome, proposal.Fragments.Count);
-            case WriterMessage.BodyOneofCase.MovedTo when said.MovedTo.Length > 0:
-                _owner = said.MovedTo;
-                return _attempts == 1 ? TimeSpan.Zero : Retry(LinkFaults.NoOwner.Create());
+                if (!message.IsRelayed) _owner = address;
+                NextTake = GetTakeLimit(message, proposal);
+                return Settle(message.Outcome, proposal.Fragments.Count);
+            case WriterMessage.BodyOneofCase.MovedTo when message.MovedTo.Length > 0:
+                _owner = message.MovedTo;
+                return _attempts == 1 ? TimeSpan.Zero : ScheduleRetry(LinkFaults.NoOwner.Create());
             case WriterMessage.BodyOneofCase.IsLeased:
                 var delay = TimeSpan.FromTicks(Math.Clamp(_offer.LeaseLeft.Ticks, 0, Pause.Max.Ticks));
                 Progress.Troubled(LaneState.Retrying, LinkFaults.NoOwner.Create().With("is_leased", true), delay);
                 return delay;
             case WriterMessage.BodyOneofCase.Refusal:
-                _route.Refusals.WasRefused(said.Refusal, address);
+                _route.Refusals.WasRefused(message.Refusal, address);
                 var pause = RefusedPause.Delay(_attempts, _random);
-                Progress.Troubled(LaneState.Misconfigured, Refusals.ReadFault(said.Refusal), pause);
+                Progress.Troubled(LaneState.Misconfigured, Refusals.ReadFault(message.Refusal), pause);
                 return pause;
             default:
                 _route.Addresses.NoteFailure(address);
                 _owner = null;
-                return Retry(HostLink.CreateUnreachable(address, "it is stopping"));
+                return ScheduleRetry(HostLink.CreateUnreachable(address, "it is stopping"));
         }
     }
 
@@ -238,12 +254,16 @@ internal sealed class OfferForwarder : LaneRunner
     {
         var finished = Math.Min(outcome.Finished.Count, offered);
         if (finished > 0) Progress.Settled(_book.Finish(InFlight, finished, outcome));
-        if (outcome.FailingStreams.Count > 0 && _lane.TrySetAside(outcome.FailingStreams))
+        var isSetAside = outcome.FailingStreams.Count > 0 && _lane.TrySetAside(outcome.FailingStreams);
+        if (isSetAside)
         {
             Progress.Settled(bytes: 0);
             InFlight.Clear();
         }
-        else if (finished == 0 && !outcome.IsStillFailing) return Pause.Delay(_attempts, _random);
+        else if (finished == 0 && !outcome.IsStillFailing)
+        {
+            return Pause.Delay(_attempts, _random);
+        }
 
         _attempts = 0;
         if (outcome.IsStillFailing)
@@ -256,7 +276,7 @@ internal sealed class OfferForwarder : LaneRunner
         return TimeSpan.Zero;
     }
 
-    private TimeSpan Retry(Fault trouble)
+    private TimeSpan ScheduleRetry(Fault trouble)
     {
         var delay = Pause.Delay(_attempts, _random);
         if (_attempts > QuietAttempts) Progress.Troubled(LaneState.Retrying, trouble, delay);
@@ -265,15 +285,15 @@ internal sealed class OfferForwarder : LaneRunner
 
     /// <summary>Sizes the next offer. A larger offer must also fit the link, assuming that it compresses like the last
     /// one.</summary>
-    private TakeLimit GetTakeLimit(WriterMessage said, Proposal last)
+    private TakeLimit GetTakeLimit(WriterMessage message, Proposal last)
     {
-        var fitting = _route.Calls.Uplink.OfferBytes * last.Fragments.Sum(one => (long)one.Contents.LineBytes)
-            / last.Fragments.Sum(one => one.Length);
-        var lineBytesMax = said.HasRoom ? OfferLimits.RoomyLineBytesMax : OfferLimits.LineBytesMax;
+        var offerBytes = _route.Calls.Uplink.OfferBytes;
+        var fitting = offerBytes * SumLineBytes(last) / last.Fragments.Sum(fragment => fragment.Length);
+        var lineBytesMax = message.HasRoom ? OfferLimits.RoomyLineBytesMax : OfferLimits.LineBytesMax;
         return new TakeLimit((int)Math.Clamp(fitting, OfferLimits.LineBytesMax, lineBytesMax))
         {
-            LateAfter = said.CatchUpBytes > 0 ? LokiLimits.LateAfter : null,
-            CatchUpBytes = (int)Math.Min(fitting, Math.Min(said.CatchUpBytes, TakeLimit.CatchUpBytesMax)),
+            LateAfter = message.CatchUpBytes > 0 ? LokiLimits.LateAfter : null,
+            CatchUpBytes = (int)Math.Min(fitting, Math.Min(message.CatchUpBytes, TakeLimit.CatchUpBytesMax)),
         };
     }
 }

@@ -121,9 +121,9 @@ internal sealed class Intake(
     public int Rebalance() => 0;
 
     /// <summary>Wakes the waiting offers at once after an operator has resumed a lane.</summary>
-    public void LookAgain()
+    public void WakeOffers()
     {
-        foreach (var slot in OpenSlots()) slot.LookAgain();
+        foreach (var slot in OpenSlots()) slot.WakeOffers();
     }
 
     public EndpointSettings? FindEndpoint(string destination, string hidden)

@@ -19,7 +19,7 @@ internal sealed class OfferCall(
 
     /// <summary>The longest push timeout that is reported to hosts for an endpoint without lookups. Waiting longer
     /// would not help, because a push in doubt is then repeated anyway.</summary>
-    private static readonly TimeSpan UnaskedPush = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PushWithoutLookup = TimeSpan.FromSeconds(10);
 
     private readonly IntakeContext _context = intake.Context;
     private Caller _host = caller;
@@ -44,16 +44,22 @@ internal sealed class OfferCall(
             call, OfferLimits.TurnMax, intake.Context.Time, cancel);
         try
         {
-            var said = await timed.ReceiveAsync();
-            if (said.Lookup is not null)
+            var message = await timed.ReceiveAsync();
+            if (message.Lookup is not null)
             {
-                await timed.SendAsync(await HostLookups.AnswerAsync(said.Lookup, caller, intake, cancel));
+                var answer = await HostLookups.AnswerAsync(message.Lookup, caller, intake, cancel);
+                await timed.SendAsync(answer);
                 return;
             }
 
-            while (!readmit.IsCancellationRequested
-                && await new OfferCall(timed, caller, intake, cancel).RunAsync(said.Proposal)
-                && await ReceiveNextAsync(timed) is { } next) said = next;
+            while (!readmit.IsCancellationRequested)
+            {
+                var keepsCall = await new OfferCall(timed, caller, intake, cancel).RunAsync(message.Proposal);
+                if (!keepsCall) break;
+                var next = await ReceiveNextAsync(timed);
+                if (next is null) break;
+                message = next;
+            }
         }
         catch (CallException failure) when (!cancel.IsCancellationRequested)
         {
@@ -84,7 +90,8 @@ internal sealed class OfferCall(
     private async Task<bool> RunAsync(Proposal? proposal)
     {
         if (_host.IsWriter && proposal?.RelayedFor is { } relayed) _host = relayed;
-        var last = ProposalCheck.FindFault(proposal) is { } fault ? Refuse(fault) : await AnswerAsync(proposal!);
+        var fault = ProposalCheck.FindFault(proposal);
+        var last = fault is not null ? Refuse(fault) : await AnswerAsync(proposal!);
         if (last is not null) await SendAsync(last);
         return last?.Outcome is not null && proposal!.KeepsCall;
     }
@@ -93,28 +100,35 @@ internal sealed class OfferCall(
     private async Task<WriterMessage?> AnswerAsync(Proposal proposal)
     {
         _endpoint = intake.FindEndpoint(proposal.Destination, proposal.Endpoint);
-        if (intake.FindRefusal(_host, proposal, _endpoint) is { } refusal) return Refuse(refusal);
+        var refusal = intake.FindRefusal(_host, proposal, _endpoint);
+        if (refusal is not null) return Refuse(refusal);
         using var lane = intake.HostLanes.Open(_host.Id, proposal);
-        await WaitAsync(lane.AwaitTurnAsync);
-        if (lane.Recall(proposal) is { } known) return new WriterMessage { Outcome = known };
+        await WaitWithStatusAsync(lane.AwaitTurnAsync);
+        // A host that has missed an outcome makes the same offer again.
+        var known = lane.Recall(proposal);
+        if (known is not null) return new WriterMessage { Outcome = known };
+
         var key = SlotKey.Of(proposal, _host.Id, intake.SlotCount);
-        if (await intake.LocateAsync(key, cancel) is { } owner)
+        var owner = await intake.LocateAsync(key, cancel);
+        if (owner is not null)
         {
             if (!proposal.WantsRelay) return new WriterMessage { MovedTo = owner };
-            if (await OfferRelay.TryPassOnAsync(
-                call, proposal, _host, intake.Calls.Offer(owner), _context.Time, cancel))
-                return null;
+            var isRelayed = await OfferRelay.TryPassOnAsync(
+                call, proposal, _host, intake.Calls.Offer(owner), _context.Time, cancel);
+            if (isRelayed) return null;
         }
 
         if (intake.IsStoppingFor(_host, key)) return new WriterMessage { MovedTo = "" };
         if (!intake.TryServe(_host, key, out _slot, out refusal))
         {
             var refused = Refuse(refusal);
-            return intake.FindOtherWriter(key) is { } other ? new WriterMessage { MovedTo = other } : refused;
+            var other = intake.FindOtherWriter(key);
+            return other is null ? refused : new WriterMessage { MovedTo = other };
         }
 
-        if (proposal.IsLeased && proposal.LeasedTo != _context.Incarnation && !lane.HasFinished(proposal))
-            return new WriterMessage { IsLeased = true };
+        // Another writer may still push these fragments until its lease ends.
+        var isLeasedElsewhere = proposal.IsLeased && proposal.LeasedTo != _context.Incarnation;
+        if (isLeasedElsewhere && !lane.HasFinished(proposal)) return new WriterMessage { IsLeased = true };
         return await ServeAsync(proposal, _slot, lane);
     }
 
@@ -126,29 +140,40 @@ internal sealed class OfferCall(
         {
             try
             {
-                await WaitAsync(async stop =>
+                await WaitWithStatusAsync(async stop =>
                 {
                     await slot.AnnounceAsync(announced, stop);
                     if (!slot.IsClosed) offer = await slot.ReserveAsync(_host, proposal, lane.Uploads, stop);
                 });
                 if (slot.IsClosed) return new WriterMessage { Outcome = new Outcome() };
-                if (await ReceiveAsync(offer!) is { } fault) return Refuse(fault);
+                var refusal = await ReceiveAsync(offer!);
+                if (refusal is not null) return Refuse(refusal);
             }
             finally
             {
                 if (offer is not null) lane.Uploads.Exit(0);
             }
 
-            if (slot.IsClosed && offer!.LeaseLeft < LeaseMin && await OpenSuccessorAsync(slot, proposal) is { } next)
+            var needsSuccessor = slot.IsClosed && offer!.LeaseLeft < LeaseMin;
+            var next = needsSuccessor ? await OpenSuccessorAsync(slot, proposal) : null;
+            if (next is not null)
             {
-                (_slot, slot, announced) = (next, next, new Announcement(offer.RequestBytes));
-                await WaitAsync(stop => next.AnnounceAsync(announced, stop));
+                announced = new Announcement(offer!.RequestBytes);
+                _slot = next;
+                slot = next;
+                await WaitWithStatusAsync(stop => next.AnnounceAsync(announced, stop));
             }
 
-            if (offer!.LeaseLeft < LeaseMin && await BeatAsync(offer) is { } early) return Refuse(early);
+            var earlyRefusal = offer!.LeaseLeft < LeaseMin ? await SendHeartbeatAsync(offer) : null;
+            if (earlyRefusal is not null) return Refuse(earlyRefusal);
             slot.Add(announced, offer);
-            while (!await HasEndedAsync(offer))
-                if (await BeatAsync(offer) is { } fault) return Refuse(fault);
+            while (true)
+            {
+                var hasEnded = await WaitForEndAsync(offer);
+                if (hasEnded) break;
+                var refusal = await SendHeartbeatAsync(offer);
+                if (refusal is not null) return Refuse(refusal);
+            }
 
             return new WriterMessage
             {
@@ -168,7 +193,7 @@ internal sealed class OfferCall(
     }
 
     /// <returns>False if a heartbeat is due first, either by its interval or to report new progress.</returns>
-    private async ValueTask<bool> HasEndedAsync(Offer offer)
+    private async ValueTask<bool> WaitForEndAsync(Offer offer)
     {
         if (!offer.Ended.IsCompleted) await offer.Progress.Due.WaitAsync(UntilHeartbeat, _context.Time, cancel);
         return offer.Ended.IsCompleted;
@@ -177,9 +202,17 @@ internal sealed class OfferCall(
     /// <summary>Opens the successor of a closed slot. A temporary slot can close during a slow upload, and the offer
     /// then moves to the new one.</summary>
     /// <returns>Null when the offer has to go back to its host.</returns>
-    private async ValueTask<Slot?> OpenSuccessorAsync(Slot closed, Proposal proposal) =>
-        (proposal.WantsRelay || await intake.LocateAsync(closed.Key, cancel) is null)
-        && intake.TryServe(_host, closed.Key, out var next, out _) && next.Endpoint == closed.Endpoint ? next : null;
+    private async ValueTask<Slot?> OpenSuccessorAsync(Slot closed, Proposal proposal)
+    {
+        if (!proposal.WantsRelay)
+        {
+            var owner = await intake.LocateAsync(closed.Key, cancel);
+            if (owner is not null) return null;
+        }
+
+        if (!intake.TryServe(_host, closed.Key, out var next, out _)) return null;
+        return next.Endpoint == closed.Endpoint ? next : null;
+    }
 
     /// <summary>Demands the bytes of an offer, and reads them.</summary>
     /// <returns>Null if the bytes have arrived intact.</returns>
@@ -189,7 +222,8 @@ internal sealed class OfferCall(
         // Give no receipts to a relaying writer: it sends its own to the host, or, if older, would not forward them.
         await SendAsync(new WriterMessage { Demands = true, GivesReceipts = offer.Proposal.RelayedFor is null });
         var upload = new UploadReader(call, _context.Incarnation, _context.Time);
-        for (var left = offer.Bodies; left.Length > 0;)
+        var left = offer.Bodies;
+        while (left.Length > 0)
         {
             var chunk = await upload.ReadAsync();
             if (chunk.IsEmpty || chunk.Length > left.Length) return ProposalCheck.Undemanded;
@@ -200,13 +234,14 @@ internal sealed class OfferCall(
         }
 
         offer.Renew(_askedAt);
-        return offer.HasArrivedWhole() ? null : Refusals.Of("checksum",
+        if (offer.HasArrivedWhole()) return null;
+        return Refusals.Of("checksum",
             "the writer rejected a fragment that was corrupted in transit",
             "the host will retry; if this persists, test the memory of both machines");
     }
 
     /// <returns>Null when the host has answered.</returns>
-    private async ValueTask<Refusal?> BeatAsync(Offer offer)
+    private async ValueTask<Refusal?> SendHeartbeatAsync(Offer offer)
     {
         if (intake.IsRevoked(_host.Id)) return Refusals.Revoked;
         _askedAt = _context.Time.GetTimestamp();
@@ -224,18 +259,21 @@ internal sealed class OfferCall(
     }
 
     /// <summary>Awaits an operation, and meanwhile sends the host the lane's status at intervals.</summary>
-    private async ValueTask WaitAsync(Func<CancellationToken, Task> begin)
+    private async ValueTask WaitWithStatusAsync(Func<CancellationToken, Task> begin)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var work = begin(over.Token);
         try
         {
             if (_slot?.Trouble is not null && !work.IsCompleted) await SendAsync(new WriterMessage { Waits = true });
-            for (var pause = WriterLimits.FirstWaitsAfter; !await IsDoneWithinAsync(work, pause);)
+            var pause = WriterLimits.FirstWaitsAfter;
+            while (true)
             {
+                var isDone = await WaitAtMostAsync(work, pause);
+                if (isDone) break;
                 pause = OfferLimits.WaitsEvery;
                 await SendAsync(new WriterMessage { Waits = true });
-                _slot?.LookAgain();
+                _slot?.WakeOffers();
             }
         }
         finally
@@ -248,7 +286,7 @@ internal sealed class OfferCall(
         await work;
     }
 
-    private async ValueTask<bool> IsDoneWithinAsync(Task work, TimeSpan longest)
+    private async ValueTask<bool> WaitAtMostAsync(Task work, TimeSpan longest)
     {
         await work.WaitAsync(longest, _context.Time, cancel).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -256,10 +294,10 @@ internal sealed class OfferCall(
         return work.IsCompleted;
     }
 
-    private static TimeSpan WaitFor(EndpointSettings endpoint)
+    private static TimeSpan GetPushTimeout(EndpointSettings endpoint)
     {
         var timeout = endpoint.Timeout > TimeSpan.Zero ? endpoint.Timeout : UnlimitedPush;
-        return endpoint.Lookup is null && timeout > UnaskedPush ? UnaskedPush : timeout;
+        return endpoint.Lookup is null && timeout > PushWithoutLookup ? PushWithoutLookup : timeout;
     }
 
     private WriterMessage Refuse(Refusal refusal)
@@ -273,7 +311,7 @@ internal sealed class OfferCall(
         message.Incarnation = _context.Incarnation;
         message.KnowsSideLanes = true;
         message.ReportsProgress = true;
-        if (_endpoint is not null) message.PushTimeoutMs = (long)WaitFor(_endpoint).TotalMilliseconds;
+        if (_endpoint is not null) message.PushTimeoutMs = (long)GetPushTimeout(_endpoint).TotalMilliseconds;
         if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)
             message.Trouble = HostTexts.Of(trouble, _context.Time.GetUtcNow());
         if (_slot is not null) intake.Detours.Observe(_slot, message);

@@ -38,7 +38,9 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 
     public Pusher(Slot slot, IPushGate tenant, IntakeContext context)
     {
-        (_slot, _tenant, _context) = (slot, tenant, context);
+        _slot = slot;
+        _tenant = tenant;
+        _context = context;
         Refusals = new LaneRefusals(slot.Lane, context.Time);
         _writer = LaneWriter.Create(this, slot.Endpoint, context, this, new Random(context.Random.Next()));
     }
@@ -59,7 +61,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         get
         {
-            lock (_slot.Gate) return HoldLeases() && _tenant.IsOpen;
+            lock (_slot.Gate) return CheckLeases() && _tenant.IsOpen;
         }
     }
 
@@ -94,7 +96,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         try
         {
-            while (TryGoOn(out var interrupted))
+            while (TryBeginNextPush(out var interrupted))
             {
                 try
                 {
@@ -138,7 +140,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         {
             // A set-aside stream is pushed last and alone, because it would fail the push of the others.
             var first = _offers.Find(offer => !offer.Proposal.IsSetAside) ?? _offers[0];
-            var (bytes, isInDoubt) = (0L, first.IsInDoubt);
+            var bytes = 0L;
+            var isInDoubt = first.IsInDoubt;
             foreach (var (offer, fragment) in _offers
                 .Where(offer => offer == first || (!offer.Proposal.IsSetAside && offer.IsInDoubt == isInDoubt))
                 .SelectMany(offer => offer.Unfinished.Select(fragment => (offer, fragment))))
@@ -161,7 +164,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         {
             var isJoined = IsJoined;
             // If a dead letter's host is unknown, each host dead-letters its whole fragment, so that none is lost.
-            if (letters.FirstOrDefault(one => one.Account == 0 && one.Facts.Entries > 0) is { } stray)
+            var stray = letters.FirstOrDefault(letter => letter.Account == 0 && letter.Facts.Entries > 0);
+            if (stray is not null)
             {
                 foreach (var fragment in fragments)
                     _taken[fragment].Refuse(fragment, Describe(stray with { Body = default }, isJoined));
@@ -170,15 +174,15 @@ internal sealed class Pusher : ILaneQueue, IPushGate
             {
                 foreach (var letter in letters)
                 {
-                    if (fragments.Find(one => one.Account == letter.Account) is { } fragment)
-                        _taken[fragment].Refuse(fragment, Describe(letter, isJoined));
+                    var fragment = fragments.Find(candidate => candidate.Account == letter.Account);
+                    if (fragment is not null) _taken[fragment].Refuse(fragment, Describe(letter, isJoined));
                 }
             }
 
             foreach (var (account, lines) in unverified ?? [])
             {
-                if (fragments.Find(one => one.Account == account) is { } fragment)
-                    _taken[fragment].AddUnverified(fragment, lines);
+                var fragment = fragments.Find(candidate => candidate.Account == account);
+                if (fragment is not null) _taken[fragment].AddUnverified(fragment, lines);
             }
 
             foreach (var fragment in fragments)
@@ -254,8 +258,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         {
             List<Fragment> unfinished;
             lock (_slot.Gate) unfinished = [.. offer.Unfinished];
-            if (PushEntries.Read(FragmentKinds.Of(Key.Destination), unfinished, _context.Encoders) is not { } entries)
-                continue;
+            var entries = PushEntries.Read(FragmentKinds.Of(Key.Destination), unfinished, _context.Encoders);
+            if (entries is null) continue;
             string[] own = [.. entries.All.Select(place => entries[place].Stream).Intersect(streams)];
             if (own.Length == 0 || own.Length > offer.Proposal.SetAsideRoom) continue;
             lock (_slot.Gate) offer.FailingStreams = own;
@@ -270,7 +274,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         lock (_slot.Gate)
         {
-            if (_taken.Values.FirstOrDefault() is not { Proposal.IsSetAside: true } offer) return false;
+            var offer = _taken.Values.FirstOrDefault();
+            if (offer is null || !offer.Proposal.IsSetAside) return false;
             offer.IsStillFailing = true;
             offer.Revoke();
             return true;
@@ -305,7 +310,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         lock (_slot.Gate)
         {
-            if (HoldLeases())
+            if (CheckLeases())
             {
                 var turn = _tenant.Enter(lineBytes);
                 if (turn.Wait > TimeSpan.Zero) return turn;
@@ -352,24 +357,25 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 
     /// <summary>Ends the offers that are finished or have lost their lease.</summary>
     /// <returns>False if no offer is left.</returns>
-    private bool TryGoOn(out CancellationToken interrupted)
+    private bool TryBeginNextPush(out CancellationToken interrupted)
     {
         lock (_slot.Gate)
         {
-            foreach (var offer in _offers.FindAll(one => one.IsFinished || one.LeaseLeft <= TimeSpan.Zero))
+            foreach (var offer in _offers.FindAll(offer => offer.IsFinished || offer.LeaseLeft <= TimeSpan.Zero))
             {
                 _offers.Remove(offer);
                 _slot.End(offer);
             }
 
-            if (_isInterrupted) (_interruption, _isInterrupted) = (new CancellationTokenSource(), false);
+            if (_isInterrupted) _interruption = new CancellationTokenSource();
+            _isInterrupted = false;
             interrupted = _interruption.Token;
             return _offers.Count > 0;
         }
     }
 
     /// <summary>Whether the leases allow another request. Revokes expired offers. Call it under the lock.</summary>
-    private bool HoldLeases()
+    private bool CheckLeases()
     {
         foreach (var offer in _taken.Values)
         {

@@ -178,7 +178,7 @@ internal sealed class Slot
 
     /// <summary>Wakes the offers that wait for demand if a pause or backoff is over. No event signals that, so callers
     /// poll.</summary>
-    public void LookAgain()
+    public void WakeOffers()
     {
         if (Trouble is null) _changed.Set();
     }
