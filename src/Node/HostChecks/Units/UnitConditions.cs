@@ -14,6 +14,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     /// late.</summary>
     private const long ReturnMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
+    /// <summary>When the unit last failed or crashed; 0 if it never has.</summary>
     private long LastAt => Math.Max(unit.Failure?.LastAt ?? 0, unit.Crashes.LastOrDefault());
 
     /// <summary>Whether the unit is in a crash loop. If systemd gives up restarting it, that is no recovery, so the
@@ -25,8 +26,16 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     /// delay.</summary>
     private bool WasRestartedBySystemd => status?.Restarts > unit.RestartsAtExit;
 
-    private bool KeepsEnding => unit.WasBrief && (status?.State == UnitState.AutoRestart
-        || (WasRestartedBySystemd && now - status?.ActiveSince < CrashLoop.WorkMsMin));
+    /// <summary>Whether the last run was brief, and the next one has not lasted longer yet.</summary>
+    private bool KeepsEnding
+    {
+        get
+        {
+            if (!unit.WasBrief) return false;
+            if (status?.State == UnitState.AutoRestart) return true;
+            return WasRestartedBySystemd && now - status?.ActiveSince < CrashLoop.WorkMsMin;
+        }
+    }
 
     private string StateCause => status?.IsDown == true && status.HasJob
         ? "its start waits for other jobs of systemd" : $"systemd shows it as {status?.StateText}";
@@ -47,6 +56,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     private string AbsenceResult => unit.LoadFailure is null ? UnitRemedy.LeftDown : UnitRemedy.Unloadable;
 
     private bool IsDown => unit.Failure is not null || unit.Phase == UnitPhase.Restarting;
+
+    private bool HasRecovered => status is not null && UnitDowntimes.HasRecovered(status, now);
 
     private string ExitCode => unit.ExitCode == 0 ? "" : unit.ExitCode.ToString(CultureInfo.InvariantCulture);
 
@@ -100,10 +111,12 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     {
         var part = new InstancePart
         {
-            Platform = PlatformKind.Systemd, Name = name, Owner = name, State = State, Condition = Decide(),
+            Platform = PlatformKind.Systemd, Name = name, Owner = name, State = State, Condition = GetCondition(),
             IsJudgedByName = true, Aliases = { ListAliases() }, IsInherited = FindOutage()?.IsAnnounced == false,
         };
-        if (LastAt > 0 && unit.Result != UnitRules.Dependency && setup?.IsMount != true)
+        // A failed dependency or mount has no exit of the unit's own process to show.
+        var hasOwnExit = LastAt > 0 && unit.Result != UnitRules.Dependency && setup?.IsMount != true;
+        if (hasOwnExit)
         {
             part.ExitCode = ExitCode;
             part.ExitReason = unit.Result == "oom-kill" ? "out_of_memory" : "crashed";
@@ -111,7 +124,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         }
 
         if (status is not null) part.Restarts = status.Restarts;
-        part.Cause = IsDown ? Cause : Explain(part.Condition);
+        part.Cause = IsDown ? Cause : GetCause(part.Condition);
         part.Remedy = part.Condition switch
         {
             ServiceCondition.NotBack or ServiceCondition.Awaited => UnitRemedy.ForAbsence(name),
@@ -132,7 +145,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
 
     private IEnumerable<Outage> ListFailures()
     {
-        if (unit.TriggerFailure is not null && (unit.Failure is null || unit.Result == UnitRules.Dependency))
+        var hasOwnFailure = unit.Failure is not null && unit.Result != UnitRules.Dependency;
+        if (unit.TriggerFailure is not null && !hasOwnFailure)
         {
             var outage = CreateOutage(ServiceCondition.Failed, unit.TriggerFailure);
             yield return outage with { Cause = TriggerCause, Detail = setup?.Trigger?.Name ?? "", LastAt = 0 };
@@ -144,7 +158,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             yield return outage with { IsAnnounced = !unit.Failure.IsInherited };
         }
 
-        if (unit.RestartWait is not null && (status is null || !UnitDowntimes.HasRecovered(status, now)))
+        if (unit.RestartWait is not null && !HasRecovered)
         {
             var state = status?.IsActive == true ? "has not stayed up for 10 minutes yet" : "waits for its restart";
             var outage = CreateOutage(ServiceCondition.Crashed, unit.RestartWait);
@@ -200,11 +214,13 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     /// <returns>0 unless another run has begun just after the last failure.</returns>
     private long FindNextRunStart()
     {
-        if (status is null || status.Run == unit.EndedRun || status.StartedAt <= unit.RunStartedAt) return 0;
+        if (status is null) return 0;
+        var isNewRun = status.Run != unit.EndedRun && status.StartedAt > unit.RunStartedAt;
+        if (!isNewRun) return 0;
         return status.StartedAt - LastAt < TimeSpan.MillisecondsPerSecond ? status.StartedAt : 0;
     }
 
-    private string Explain(ServiceCondition condition) => condition switch
+    private string GetCause(ServiceCondition condition) => condition switch
     {
         ServiceCondition.Failed => IsLeftDown ? AbsenceCause : TriggerCause,
         ServiceCondition.Ended => AbsenceCause,
@@ -215,19 +231,26 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         _ => "",
     };
 
-    private ServiceCondition Decide()
+    private ServiceCondition GetCondition()
     {
         if (IsDown && IsInCrashLoop) return ServiceCondition.Crashing;
-        if (unit.Failure is not null || unit.TriggerFailure is not null || IsLeftDown) return ServiceCondition.Failed;
+        var hasFailed = unit.Failure is not null || unit.TriggerFailure is not null || IsLeftDown;
+        if (hasFailed) return ServiceCondition.Failed;
         if (HasJustEnded) return ServiceCondition.Ended;
         if (unit.Phase == UnitPhase.Restarting) return ServiceCondition.Crashed;
-        if (unit.Shortfall is not null && ServiceJudge.IsLasting(unit.Shortfall.Since, now))
-            return ServiceCondition.Stalled;
-        if (WasRestartedBySystemd && Math.Abs(now - LastAt) < CrashLoop.RecentMs)
-            return IsInCrashLoop ? ServiceCondition.Crashing : ServiceCondition.RecentlyCrashed;
+
+        var isStalled = unit.Shortfall is not null && ServiceJudge.IsLasting(unit.Shortfall.Since, now);
+        if (isStalled) return ServiceCondition.Stalled;
+
+        // The last crash can be in the future if the clock was set back.
+        var hasJustCrashed = WasRestartedBySystemd && Math.Abs(now - LastAt) < CrashLoop.RecentMs;
+        if (hasJustCrashed) return IsInCrashLoop ? ServiceCondition.Crashing : ServiceCondition.RecentlyCrashed;
+
+        // A unit that is missing after a boot is awaited at first, and then shown as not back for a day.
         var missingMs = now - unit.MissingSince;
-        if (unit.MissingSince > 0 && missingMs < ReturnMsMax + TimeSpan.MillisecondsPerDay)
-            return missingMs < ReturnMsMax ? ServiceCondition.Awaited : ServiceCondition.NotBack;
+        var isMissing = unit.MissingSince > 0 && missingMs < ReturnMsMax + TimeSpan.MillisecondsPerDay;
+        if (isMissing) return missingMs < ReturnMsMax ? ServiceCondition.Awaited : ServiceCondition.NotBack;
+
         return unit.Phase switch
         {
             // The old process keeps running after a restart that systemd has rejected.

@@ -32,8 +32,8 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
     /// spool.</summary>
     private const int PushBytes = 8 * 1024 * 1024;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan HealthEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SpoolCheckInterval = TimeSpan.FromSeconds(5);
 
     private readonly NodeDelivery _delivery;
     private readonly TraceTable _traces;
@@ -77,7 +77,7 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         _plan = new SamplingPlan(options, Time);
         if (isFirst)
         {
-            await RecallAsync(_plan, cancel);
+            await RestoreTracesAsync(_plan, cancel);
             await _delivery.ApplyAsync(_store, new DestinationSettings
             {
                 IsLocal = true,
@@ -99,13 +99,13 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
     }
 
     /// <summary>Adds the spans that were left in the spool by the previous run to the trace table.</summary>
-    private async ValueTask RecallAsync(SamplingPlan plan, CancellationToken cancel)
+    private async ValueTask RestoreTracesAsync(SamplingPlan plan, CancellationToken cancel)
     {
         try
         {
             await _delivery.Backlogs.ReadAsync(_store, body =>
             {
-                using var batch = BatchOf([body]);
+                using var batch = DecodeBatch([body]);
                 if (batch is not null) _traces.See(batch.Open(), plan);
             }, cancel);
         }
@@ -117,9 +117,11 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
     }
 
     /// <returns>Null if the stored block is corrupt.</returns>
-    private static TelemetryBatch? BatchOf(IReadOnlyList<ReadOnlyMemory<byte>> pieces)
+    private static TelemetryBatch? DecodeBatch(IReadOnlyList<ReadOnlyMemory<byte>> pieces)
     {
-        if (OtlpBody.Unpack(pieces, OtlpCompression.None, isFramed: false) is not { } request) return null;
+        var unpacked = OtlpBody.Unpack(pieces, OtlpCompression.None, isFramed: false);
+        if (unpacked is null) return null;
+        var request = unpacked.Value;
         var isWhole = ExportRequest.TryInspect(OtlpSignal.Traces, request, out var facts, out _);
         var batch = new TelemetryBatch(OtlpSignal.Traces, request.Array!, request.Count, facts);
         if (isWhole) return batch;
@@ -129,13 +131,18 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
 
     private async Task WatchSpoolAsync(CancellationToken cancel)
     {
-        for (bool? said = null; ; await Task.Delay(CommonPeriod.Rest(HealthEvery, Time), Time, cancel))
+        bool? reportedFull = null;
+        while (true)
         {
-            var most = _delivery.SpoolUsage.BytesMax / SpoolShare;
-            _isFull = most > 0 && Lanes.Sum(lane => lane.BacklogBytes) > most;
-            if (said == _isFull) continue;
-            said = _isFull;
-            Host.Report(_isFull ? [TelemetryFaults.SamplingFull.Create()] : [], "sampling");
+            var bytesMax = _delivery.SpoolUsage.BytesMax / SpoolShare;
+            _isFull = bytesMax > 0 && Lanes.Sum(lane => lane.BacklogBytes) > bytesMax;
+            if (reportedFull != _isFull)
+            {
+                reportedFull = _isFull;
+                Host.Report(_isFull ? [TelemetryFaults.SamplingFull.Create()] : [], "sampling");
+            }
+
+            await Task.Delay(CommonPeriod.Rest(SpoolCheckInterval, Time), Time, cancel);
         }
     }
 
@@ -158,7 +165,7 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
                 return;
             }
 
-            while (owner._isFull) await Task.Delay(LookEvery, owner.Time, cancel);
+            while (owner._isFull) await Task.Delay(PollInterval, owner.Time, cancel);
             owner._traces.See(batch.Open(), owner._plan!);
             await _store.SendAsync(batch, cancel);
         }
@@ -178,22 +185,27 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
             IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
             Func<bool>? mayLeave = null)
         {
-            if (BatchOf(body) is not { } batch)
-                return Answer(HttpStatusCode.BadRequest, "corrupt fragment");
+            var batch = DecodeBatch(body);
+            if (batch is null) return CreateAnswer(HttpStatusCode.BadRequest, "corrupt fragment");
             var digest = owner._intake.DigestOf("", owner.Id, "", batch.Request);
             var push = owner._intake.Join(digest);
             if (push is null)
             {
                 push = new ReceivedPush(digest, [batch], PushShare.None, batch.Count, unwanted: 0);
-                if (!await IsPostedAsync(push, batch, cancel))
-                    return new PushAnswer(PushOutcome.NotSent, 0, default, "too many decisions are queued");
+                var isPosted = await PostWhenDecidedAsync(push, batch, cancel);
+                if (!isPosted) return new PushAnswer(PushOutcome.NotSent, 0, default, "too many decisions are queued");
             }
-            else batch.Dispose();
+            else
+            {
+                // This is a retry of a push that the intake already has, so only its outcome is needed.
+                batch.Dispose();
+            }
 
             try
             {
-                return await push.Outcome.WaitAsync(cancel) ? Answer(HttpStatusCode.OK, "")
-                    : new PushAnswer(PushOutcome.NotSent, 0, default, "the sampled spans could not be stored");
+                var isStored = await push.Outcome.WaitAsync(cancel);
+                if (isStored) return CreateAnswer(HttpStatusCode.OK, "");
+                return new PushAnswer(PushOutcome.NotSent, 0, default, "the sampled spans could not be stored");
             }
             catch (OperationCanceledException)
             {
@@ -207,18 +219,25 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
             // This client owns no resources.
         }
 
-        private static PushAnswer Answer(HttpStatusCode status, string detail) =>
+        private static PushAnswer CreateAnswer(HttpStatusCode status, string detail) =>
             new(PushOutcome.Answered, (int)status, default, detail);
 
         /// <returns>False if the push was not queued, in which case the batch is disposed.</returns>
-        private async ValueTask<bool> IsPostedAsync(ReceivedPush push, TelemetryBatch batch, CancellationToken cancel)
+        private async ValueTask<bool> PostWhenDecidedAsync(
+            ReceivedPush push, TelemetryBatch batch, CancellationToken cancel)
         {
             var isPosted = false;
             try
             {
-                while (owner._traces.UntilDecided(batch.Open()) is var rest && rest > TimeSpan.Zero)
-                    await Task.Delay(rest < LookEvery ? rest : LookEvery, owner.Time, cancel);
-                return isPosted = owner._intake.TryPost(push);
+                while (true)
+                {
+                    var left = owner._traces.UntilDecided(batch.Open());
+                    if (left <= TimeSpan.Zero) break;
+                    await Task.Delay(left < PollInterval ? left : PollInterval, owner.Time, cancel);
+                }
+
+                isPosted = owner._intake.TryPost(push);
+                return isPosted;
             }
             finally
             {

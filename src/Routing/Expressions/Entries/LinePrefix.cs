@@ -39,8 +39,11 @@ internal readonly ref struct LinePrefix
     /// the id.</summary>
     public ulong FindRequest()
     {
-        var header = Text is [_, (byte)',', ..] ? Text.IndexOf(": ["u8) : -1;
-        return header < 0 ? Request : Hash(TakeRequestId(Text[(header + 2)..]));
+        // That header begins with the level's letter and a comma: "E, [TIME #PID] ERROR -- : [ID]".
+        var isRubyLogger = Text is [_, (byte)',', ..];
+        if (!isRubyLogger) return Request;
+        var headerEnd = Text.IndexOf(": ["u8);
+        return headerEnd < 0 ? Request : Hash(TakeRequestId(Text[(headerEnd + 2)..]));
     }
 
     private static ulong Hash(ReadOnlySpan<byte> text) => text.IsEmpty ? 0 : XxHash3.HashToUInt64(text);
@@ -50,10 +53,13 @@ internal readonly ref struct LinePrefix
     {
         process = default;
         var rest = line is [(byte)'<', ..] ? line[(line.IndexOf((byte)'>') + 1)..] : line;
-        if (rest.Length < line.Length && rest.StartsWith("1 "u8))
+        var hasPriority = rest.Length < line.Length;
+        if (hasPriority && rest.StartsWith("1 "u8))
         {
-            var sender = SkipWord(rest[2..]);
-            process = sender[..^SkipWord(SkipWord(SkipWord(sender))).Length];
+            // RFC 5424: "<PRI>1 TIME HOST PROGRAM PID ...".
+            var fromSender = SkipWord(rest[2..]);
+            var afterPid = SkipWord(SkipWord(SkipWord(fromSender)));
+            process = fromSender[..^afterPid.Length];
             return Envelopes.OpenSyslog(line);
         }
 
@@ -61,20 +67,28 @@ internal readonly ref struct LinePrefix
         var isIso = rest[4] == '-' && rest[10] == 'T' && Timestamps.StartsWithClock(rest[11..]);
         var isBsd = rest[3] == ' ' && Timestamps.StartsWithClock(rest[DayBytes..]) && Timestamps.IsDateWord(rest[..3]);
         if (!isIso && !isBsd) return line;
-        var host = SkipWord(rest[DayBytes..]);
-        var tag = SkipWord(host);
-        var text = SkipWord(tag);
-        var hasPid = tag[..^text.Length].TrimEnd((byte)' ')
-            is [not (byte)'[', .., >= (byte)'0' and <= (byte)'9', (byte)']', (byte)':'];
-        if (!hasPid || LevelNames.Find(host[..^tag.Length].Trim("[]: "u8)).Level != LineLevel.Unknown) return line;
-        process = host[..^text.Length].TrimEnd((byte)' ');
+
+        // Both formats continue with "HOST PROGRAM[PID]: TEXT".
+        var fromHost = SkipWord(rest[DayBytes..]);
+        var fromTag = SkipWord(fromHost);
+        var text = SkipWord(fromTag);
+        var tag = fromTag[..^text.Length].TrimEnd((byte)' ');
+        var hasPid = tag is [not (byte)'[', .., >= (byte)'0' and <= (byte)'9', (byte)']', (byte)':'];
+        if (!hasPid) return line;
+
+        // A level in the host's place means that this is the application's own header.
+        var host = fromHost[..^fromTag.Length].Trim("[]: "u8);
+        if (LevelNames.Find(host).Level != LineLevel.Unknown) return line;
+        process = fromHost[..^text.Length].TrimEnd((byte)' ');
         return text;
     }
 
     private static ReadOnlySpan<byte> TakeRequestId(ReadOnlySpan<byte> text)
     {
-        var length = text is [(byte)'[', ..] ? text[1..].IndexOfAnyExcept(IdBytes) : -1;
-        return length >= RequestIdBytesMin && text[length + 1] == ']' ? text.Slice(1, length) : default;
+        if (text is not [(byte)'[', ..]) return default;
+        var length = text[1..].IndexOfAnyExcept(IdBytes);
+        var isId = length >= RequestIdBytesMin && text[length + 1] == ']';
+        return isId ? text.Slice(1, length) : default;
     }
 
     private static ReadOnlySpan<byte> SkipSpace(ReadOnlySpan<byte> text) => text is [(byte)' ', ..] ? text[1..] : text;
