@@ -32,15 +32,16 @@ public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions 
         long? written = null;
         if (response.IsSuccessStatusCode && options.ReceiptHeader.Length > 0)
         {
-            var (samples, histograms) = (CountIn(response, options.ReceiptHeader), CountIn(response, HistogramsHeader));
-            if (samples is null && histograms is null) return NoReceipt((int)response.StatusCode);
+            var samples = ReadCount(response, options.ReceiptHeader);
+            var histograms = ReadCount(response, HistogramsHeader);
+            if (samples is null && histograms is null) return CreateMissingReceipt((int)response.StatusCode);
             written = (samples ?? 0) + (histograms ?? 0);
         }
 
-        var isPlain = response.StatusCode == HttpStatusCode.NoContent;
+        var hasNoContent = response.StatusCode == HttpStatusCode.NoContent;
         var status = (int)response.StatusCode;
         var bytesMax = status == 400 ? PushAnswer.LongDetailMax : PushAnswer.DetailMax;
-        var text = isPlain ? "" : await LokiServer.ReadTextAsync(response, cancel, bytesMax);
+        var text = hasNoContent ? "" : await LokiServer.ReadTextAsync(response, cancel, bytesMax);
         return new(PushOutcome.Answered, status, PushExchange.RetryAfter(response), LokiServer.Cut(text))
         {
             LongDetail = text.Length > PushAnswer.DetailMax ? text : null,
@@ -49,11 +50,14 @@ public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions 
         };
     }
 
-    private static long? CountIn(HttpResponseMessage response, string header) =>
-        response.Headers.TryGetValues(header, out var values)
-        && long.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null;
+    private static long? ReadCount(HttpResponseMessage response, string header)
+    {
+        if (!response.Headers.TryGetValues(header, out var values)) return null;
+        var isNumber = long.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out var count);
+        return isNumber ? count : null;
+    }
 
-    private static PushAnswer NoReceipt(int status) => new(
+    private static PushAnswer CreateMissingReceipt(int status) => new(
         PushOutcome.Answered, (int)HttpStatusCode.UnsupportedMediaType, default,
         $"the endpoint returned {status} without a count of written samples: it does not support this message type");
 }

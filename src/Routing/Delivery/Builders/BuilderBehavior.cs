@@ -52,14 +52,13 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     // The inputs from which the timer's due time was computed.
     private (bool IsLarge, long? AwaitedAt, DestinationLimits Limits)? _timedFor;
 
-    public BuilderBehavior(BuilderKey key, Destination destination, DeliveryContext context, Action lookAtClock)
+    public BuilderBehavior(BuilderKey key, Destination destination, DeliveryContext context, Action onTimer)
     {
         (_key, _source, _endpoint) = key;
         _destination = destination;
         _context = context;
         _tick = ReadTick.For(context.Time);
-        _timer = context.Time.CreateTimer(
-            _ => lookAtClock(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = context.Time.CreateTimer(_ => onTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public async ValueTask HandleAsync(BuilderMessage message, CancellationToken cancel)
@@ -78,7 +77,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         }
 
         if (_open.IsEmpty) return;
-        var left = Left();
+        var left = GetTimeLeft();
         if (left <= TimeSpan.Zero) await SealAsync(cancel);
         else SetTimer(left); // the fragment may now be due earlier
     }
@@ -89,14 +88,16 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     public bool TryAppend(LogBatch batch)
     {
         var limits = _destination.Limits;
-        if (limits.StreamsMax > 0 || Plan(batch, 0, limits) < batch.Count || _groups.Entries == 0) return false;
+        if (limits.StreamsMax > 0) return false;
+        var grouped = GroupEntries(batch, 0, limits);
+        if (grouped < batch.Count || _groups.Entries == 0) return false;
         if (_open.IsEmpty) Open(limits);
         else if (!Fits(limits, _groups.BytesMax, _groups.LineBytes, _groups.Entries)) return false;
         batch.Checkpoint?.MarkSent();
         _open.Append(_groups, batch, _context.Encoders);
         NoteAwaited(batch);
         batch.Dispose();
-        if (_timedFor != (IsLarge, _awaitedAt, limits)) SetTimer(Left());
+        if (_timedFor != (IsLarge, _awaitedAt, limits)) SetTimer(GetTimeLeft());
         return true;
     }
 
@@ -110,14 +111,20 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
 
     private bool IsLarge => _open.BytesUsed >= LargeBytes;
 
-    private TimeSpan Left()
+    /// <summary>Returns the time until the open fragment must be sealed.</summary>
+    private TimeSpan GetTimeLeft()
     {
         var limits = _destination.Limits;
         var time = _context.Time;
-        var wait = limits.BatchWait * (IsLarge ? LargeWaitPart : _isAfterLarge ? AfterLargeWaitPart : 1);
+        var waitPart = 1.0;
+        if (IsLarge) waitPart = LargeWaitPart;
+        else if (_isAfterLarge) waitPart = AfterLargeWaitPart;
+        var wait = limits.BatchWait * waitPart;
         var gather = GatherWait < wait ? GatherWait : wait;
         var left = gather - time.GetElapsedTime(_awaitedAt ?? _openedAt);
-        if (_awaitedAt is not null || _sealedAt is not { } sealedAt) return left;
+        // The gap between fragments does not apply while a sender waits, or to the first fragment.
+        if (_awaitedAt is not null || _sealedAt is null) return left;
+        var sealedAt = _sealedAt.Value;
         var leftOfGap = AlignGap(wait, sealedAt) - time.GetElapsedTime(sealedAt);
         return leftOfGap > left ? leftOfGap : left;
     }
@@ -137,9 +144,17 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         var done = false;
         try
         {
-            if (batch is EncodedPart part) await AppendPartAsync(part, cancel);
-            // The parts of one batch become durable together, so the last part should not wait for more lines.
-            else if (await IsSplitAsync((LogBatch)batch, cancel)) await SealAsync(cancel);
+            if (batch is EncodedPart part)
+            {
+                await AppendPartAsync(part, cancel);
+            }
+            else
+            {
+                var isSplit = await AppendEntriesAsync((LogBatch)batch, cancel);
+                // The parts of one batch become durable together, so the last part should not wait for more lines.
+                if (isSplit) await SealAsync(cancel);
+            }
+
             NoteAwaited(batch);
             done = true;
         }
@@ -164,13 +179,14 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
 
     /// <summary>Appends the entries of a batch.</summary>
     /// <returns>Whether the batch is spread over several fragments.</returns>
-    private async ValueTask<bool> IsSplitAsync(LogBatch batch, CancellationToken cancel)
+    private async ValueTask<bool> AppendEntriesAsync(LogBatch batch, CancellationToken cancel)
     {
         var isSplit = false;
-        for (var next = 0; next < batch.Count;)
+        var next = 0;
+        while (next < batch.Count)
         {
             var limits = _destination.Limits;
-            next = Plan(batch, next, limits);
+            next = GroupEntries(batch, next, limits);
             isSplit |= next < batch.Count;
             if (!_open.IsEmpty && !Fits(limits, _groups.BytesMax, _groups.LineBytes, _groups.Entries))
                 await SealAsync(cancel);
@@ -183,17 +199,18 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
 
     /// <summary>Groups entries from <paramref name="next"/> on, as many as fit into one fragment.</summary>
     /// <returns>The first entry that did not fit.</returns>
-    private int Plan(LogBatch batch, int next, DestinationLimits limits)
+    private int GroupEntries(LogBatch batch, int next, DestinationLimits limits)
     {
         _groups.Begin(batch);
-        var (limited, limitedBytes) = (0, 0L);
+        var limited = 0;
+        var limitedBytes = 0L;
         var entries = batch.Entries;
         for (; next < entries.Length; next++)
         {
             ref var entry = ref entries[next];
             if (entry.LineLength > LineBytesMax)
             {
-                Refuse(batch, next);
+                DeadLetterLongLine(batch, next);
                 continue;
             }
 
@@ -212,7 +229,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
             if (!_groups.TryAdd(next, entry, FragmentBytesMax, limits.BatchBytes)) break;
         }
 
-        _destination.Drop(batch, _key.Tenant, DropReason.StreamLimited, limited, limitedBytes, hadCome: true);
+        _destination.Drop(batch, _key.Tenant, DropReason.StreamLimited, limited, limitedBytes, hasArrived: true);
         return next;
     }
 
@@ -264,7 +281,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
 
     /// <summary>Turns a line that is too long into a dead letter for each endpoint. The letters are committed before
     /// the line's position.</summary>
-    private void Refuse(LogBatch batch, int index)
+    private void DeadLetterLongLine(LogBatch batch, int index)
     {
         var alone = new StreamGroups();
         alone.Begin(batch);

@@ -158,7 +158,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
             var bytes = 0L;
             if (batch is LogBatch lines)
                 foreach (ref var entry in lines.Entries) bytes += entry.LineLength;
-            Drop(batch, "", DropReason.NoEndpoint, batch.Count, bytes, hadCome: false);
+            Drop(batch, "", DropReason.NoEndpoint, batch.Count, bytes, hasArrived: false);
             return false;
         }
     }
@@ -267,19 +267,19 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         context.LaneEvents.TenantsRefused(id, Settings.TenantsMax, entries);
 
     /// <summary>Counts in the ledger the entries of a batch that is passed to a builder.</summary>
-    public void Came(IBatch batch, string tenant, int entries, long bytes) =>
+    public void CountArrived(IBatch batch, string tenant, int entries, long bytes) =>
         LedgerNotes.Came(batch, id, tenant, entries, bytes);
 
     /// <summary>Counts entries of a batch as dropped, in the metrics and the ledger.</summary>
-    /// <param name="hadCome">Whether <see cref="Came"/> has already counted these entries in the ledger.</param>
+    /// <param name="hasArrived">Whether <see cref="CountArrived"/> has already counted these entries.</param>
     /// <param name="only">The name of the only endpoint for which the entries are dropped; empty for all
     /// endpoints.</param>
     public void Drop(
-        IBatch batch, string tenant, string reason, int entries, long bytes, bool hadCome, string only = "")
+        IBatch batch, string tenant, string reason, int entries, long bytes, bool hasArrived, string only = "")
     {
         if (entries == 0) return;
         Dropped(tenant, reason, entries, bytes, only);
-        if (hadCome) context.Events.Ledger.DroppedThere(batch, id, tenant, reason, entries, bytes);
+        if (hasArrived) context.Events.Ledger.DroppedThere(batch, id, tenant, reason, entries, bytes);
         else context.Events.Ledger.Dropped(batch, id, tenant, reason, entries, bytes);
     }
 

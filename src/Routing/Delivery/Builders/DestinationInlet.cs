@@ -48,7 +48,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var isSent = false;
         try
         {
-            if (!await destination.AwaitEndpointAsync(batch, cancel))
+            var hasEndpoint = await destination.AwaitEndpointAsync(batch, cancel);
+            if (!hasEndpoint)
             {
                 batch.Dispose();
                 isSent = true;
@@ -56,7 +57,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             }
 
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
-            var unlabelled = Assign(batch);
+            var unlabelled = AssignStreams(batch);
             await ChooseBuildersAsync(batch, cancel);
             AssignTargets(batch.Count);
             foreach (var target in _targets) await destination.AwaitRoomAsync(batch, target.Key.Fragments, cancel);
@@ -69,13 +70,20 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
                 counting.Count(batch, destination.Id, _targetOf, tenants);
             }
 
-            if (_targets.Count == 0) batch.Dispose();
+            if (_targets.Count == 0)
+            {
+                batch.Dispose();
+            }
             else if (_targets.Count == 1)
             {
                 if (unlabelled > 0) KeepTarget(batch, 0);
                 await PostAsync(batch, _targets[0], cancel);
             }
-            else await PostPartsAsync(batch, cancel);
+            else
+            {
+                await PostPartsAsync(batch, cancel);
+            }
+
             isSent = true;
         }
         finally
@@ -101,20 +109,22 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     /// <summary>Gives each entry its final labels, and stores the index of its stream as a preliminary
     /// target.</summary>
     /// <returns>Number of entries without a builder.</returns>
-    private int Assign(LogBatch batch)
+    private int AssignStreams(LogBatch batch)
     {
-        Follow(((IBatch)batch).Source);
+        InvalidateStaleRoutes(((IBatch)batch).Source);
         _targets.Clear();
         _places?.Clear();
         StreamRoute? route = null;
         _targetOf = ArrayPool<int>.Shared.Rent(batch.Count);
-        var (unlabelled, unlabelledBytes, refused) = (0, 0L, 0);
+        var unlabelled = 0;
+        var unlabelledBytes = 0L;
+        var refused = 0;
         var entries = batch.Entries;
         for (var i = 0; i < entries.Length; i++)
         {
             ref var entry = ref entries[i];
             var before = route;
-            route = _routes.Find(entry.Labels) ?? _routes.Add(entry.Labels, RouteOf(entry.Labels));
+            route = _routes.Find(entry.Labels) ?? _routes.Add(entry.Labels, CreateRoute(entry.Labels));
             if (route.Changed is not null) NoteChanged(route.Changed);
             if (route.Metadata.Length > 0)
                 AddMetadata(batch, ref entry, route.Metadata, ReferenceEquals(route, before));
@@ -141,7 +151,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
         CountChanged();
         if (refused > 0) destination.TenantsRefused(refused);
-        destination.Drop(batch, "", DropReason.NoLabels, unlabelled, unlabelledBytes, hadCome: false);
+        destination.Drop(batch, "", DropReason.NoLabels, unlabelled, unlabelledBytes, hasArrived: false);
         return unlabelled;
     }
 
@@ -174,21 +184,27 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
     private void AssignTargets(int entries)
     {
-        foreach (var stream in _streams) stream.Target = TargetOf(stream.Builder!);
+        foreach (var stream in _streams) stream.Target = GetOrAddTarget(stream.Builder!);
         if (_streams.Count == 1) return; // the stream's index and its target are both 0
         foreach (ref var target in _targetOf.AsSpan(0, entries))
             if (target >= 0) target = _streams[target].Target;
     }
 
-    private void Follow(string source)
+    /// <summary>Clears the cached routes if anything from which they were computed has changed.</summary>
+    private void InvalidateStaleRoutes(string source)
     {
         var guard = destination.Guard;
-        var (version, tenantsVersion) = (guard?.Version ?? 0, destination.Tenants.Version);
-        if (ReferenceEquals(_settings, destination.Settings) && ReferenceEquals(_guard, guard)
-            && version == _guardVersion && tenantsVersion == _tenantsVersion && source == _source) return;
+        var guardVersion = guard?.Version ?? 0;
+        var tenantsVersion = destination.Tenants.Version;
+        var hasSameSettings = ReferenceEquals(_settings, destination.Settings);
+        var hasSameGuard = ReferenceEquals(_guard, guard) && guardVersion == _guardVersion;
+        if (hasSameSettings && hasSameGuard && tenantsVersion == _tenantsVersion && source == _source) return;
+
         _source = source;
         _settings = destination.Settings;
-        (_guard, _guardVersion, _tenantsVersion) = (guard, version, tenantsVersion);
+        _guard = guard;
+        _guardVersion = guardVersion;
+        _tenantsVersion = tenantsVersion;
         _routes.Clear();
     }
 
@@ -201,14 +217,15 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
     /// <summary>Adds demoted labels to an entry as structured metadata. They are appended last, so that they override
     /// metadata with the same name, as the labels did.</summary>
-    private void AddMetadata(LogBatch batch, ref Entry entry, byte[] metadata, bool isAsBefore)
+    private void AddMetadata(LogBatch batch, ref Entry entry, byte[] metadata, bool isSameRoute)
     {
-        if (!isAsBefore) _lastShared = -1;
+        if (!isSameRoute) _lastShared = -1;
         if (entry.MetadataLength == 0)
         {
             // Entries of one stream share the bytes.
             if (_lastShared < 0) _lastShared = batch.Append(metadata);
-            (entry.MetadataStart, entry.MetadataLength) = (_lastShared, metadata.Length);
+            entry.MetadataStart = _lastShared;
+            entry.MetadataLength = metadata.Length;
             return;
         }
 
@@ -224,20 +241,22 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         _changedCount = 0;
     }
 
-    private int TargetOf(LaneBuilder builder)
+    private int GetOrAddTarget(LaneBuilder builder)
     {
         // There is one target for each tenant in the batch, so nearly always just one.
         if (_targets.Count > 0)
         {
             if (ReferenceEquals(_targets[0], builder)) return 0;
-            if (!(_places ??= []).TryAdd(builder, _targets.Count)) return _places[builder];
+            _places ??= [];
+            var isNew = _places.TryAdd(builder, _targets.Count);
+            if (!isNew) return _places[builder];
         }
 
         _targets.Add(builder);
         return _targets.Count - 1;
     }
 
-    private StreamRoute RouteOf(LabelSet labels)
+    private StreamRoute CreateRoute(LabelSet labels)
     {
         var settings = _settings!;
         var (visible, tenant) = FinalLabels.Of(
@@ -250,13 +269,13 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var changed = ReferenceEquals(guarded.Labels, visible) ? null
             : destination.Changed(tenant, _guard!.Options.Action);
         destination.Taps.Sources.Add(_source, guarded.Labels);
-        return new StreamRoute(guarded.Labels, BuilderOf(tenant, settings.GetPartition(guarded.Labels)))
+        return new StreamRoute(guarded.Labels, GetBuilder(tenant, settings.GetPartition(guarded.Labels)))
         {
             Metadata = [.. guarded.Metadata, .. refused], Changed = changed, IsTenantRefused = isRefused,
         };
     }
 
-    private LaneBuilder BuilderOf(string tenant, int partition) =>
+    private LaneBuilder GetBuilder(string tenant, int partition) =>
         destination.BuilderOf(new BuilderKey(new FragmentKey(destination.Id, tenant, partition), _source));
 
     private async ValueTask PostPartsAsync(LogBatch batch, CancellationToken cancel)
@@ -289,13 +308,19 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     {
         var bytes = 0L;
         foreach (ref var entry in batch.Entries) bytes += entry.LineLength;
-        destination.Came(batch, builder.Tenant, batch.Count, bytes);
-        if (!destination.IsShedding(builder.Key.Fragments) && builder.TryAppend(batch)) return;
-        var taker = await destination.PostAsync(batch, builder, cancel);
-        if (ReferenceEquals(taker, builder)) return;
-        if (taker is null)
+        destination.CountArrived(batch, builder.Tenant, batch.Count, bytes);
+        if (!destination.IsShedding(builder.Key.Fragments))
         {
-            destination.Drop(batch, builder.Tenant, DropReason.QueueIsFull, batch.Count, bytes, hadCome: true);
+            // A small batch is appended on the source's loop, without a message to the builder.
+            var isAppended = builder.TryAppend(batch);
+            if (isAppended) return;
+        }
+
+        var acceptedBy = await destination.PostAsync(batch, builder, cancel);
+        if (ReferenceEquals(acceptedBy, builder)) return;
+        if (acceptedBy is null)
+        {
+            destination.Drop(batch, builder.Tenant, DropReason.QueueIsFull, batch.Count, bytes, hasArrived: true);
             batch.Dispose();
             return;
         }

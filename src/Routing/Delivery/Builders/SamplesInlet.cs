@@ -91,7 +91,7 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
     {
         var isPosted = false;
         var tenant = view.Builders[target].Tenant;
-        destination.Came(part, tenant, part.Count, part.BytesUsed);
+        destination.CountArrived(part, tenant, part.Count, part.BytesUsed);
         try
         {
             var taker = await destination.PostAsync(part, view.Builders[target], cancel);
@@ -100,7 +100,7 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
             else
             {
                 destination.Drop(
-                    part, tenant, DropReason.QueueIsFull, part.Count, part.BytesUsed, hadCome: true);
+                    part, tenant, DropReason.QueueIsFull, part.Count, part.BytesUsed, hasArrived: true);
                 part.Dispose();
             }
         }

@@ -56,7 +56,7 @@ internal sealed class SeriesFilter(Destination destination, SeriesLimiter limite
             if (count == 0) continue;
             limiter.Decide(tenant, new SeriesSelection(batch, series, selected.AsSpan(0, count)));
             var dropped = limiter.Drops ? Drop(selected.AsSpan(0, count), targets) : 0;
-            destination.Drop(batch, tenant.Tenant, DropReason.SeriesLimit, dropped, 0, hadCome: false, endpoint);
+            destination.Drop(batch, tenant.Tenant, DropReason.SeriesLimit, dropped, 0, hasArrived: false, endpoint);
             hasDropped |= dropped > 0;
         }
 

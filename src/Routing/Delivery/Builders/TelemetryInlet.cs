@@ -67,7 +67,7 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         batch.Metadata!.Refuse(isValid
             ? $"{settings.Passed} already has {settings.TenantsMax} other values: use one of them"
             : $"{settings.Passed} must have at most {PassedValue.LengthMax} printable ASCII characters");
-        destination.Drop(batch, "", DropReason.TenantRefused, batch.Count, batch.Request.Length, hadCome: false);
+        destination.Drop(batch, "", DropReason.TenantRefused, batch.Count, batch.Request.Length, hasArrived: false);
         return null;
     }
 
@@ -140,14 +140,14 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         var isPosted = false;
         var tenant = key.Fragments.Tenant;
         if (_builder is null || _builder.Key != key) _builder = destination.BuilderOf(key);
-        destination.Came(part, tenant, part.Count, part.BytesUsed);
+        destination.CountArrived(part, tenant, part.Count, part.BytesUsed);
         try
         {
             var taker = await destination.PostAsync(part, _builder, cancel);
             isPosted = true;
             _builder = taker;
             if (taker is not null) return;
-            destination.Drop(part, tenant, DropReason.QueueIsFull, part.Count, part.BytesUsed, hadCome: true);
+            destination.Drop(part, tenant, DropReason.QueueIsFull, part.Count, part.BytesUsed, hasArrived: true);
             part.Dispose();
         }
         finally

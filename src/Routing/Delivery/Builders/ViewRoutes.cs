@@ -78,9 +78,9 @@ internal sealed class ViewRoutes(
 
         _filter?.Apply(batch, _series, _targets);
         if (refused > 0) destination.TenantsRefused(refused);
-        destination.Drop(batch, "", DropReason.DroppedSeries, unwanted, 0, hadCome: false, view.Endpoint);
-        destination.Drop(batch, "", DropReason.NativeHistogram, histograms, 0, hadCome: false, view.Endpoint);
-        destination.Drop(batch, "", DropReason.TooOld, old, 0, hadCome: false, view.Endpoint);
+        destination.Drop(batch, "", DropReason.DroppedSeries, unwanted, 0, hasArrived: false, view.Endpoint);
+        destination.Drop(batch, "", DropReason.NativeHistogram, histograms, 0, hasArrived: false, view.Endpoint);
+        destination.Drop(batch, "", DropReason.TooOld, old, 0, hasArrived: false, view.Endpoint);
     }
 
     public void EndBatch()

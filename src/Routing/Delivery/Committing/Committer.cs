@@ -34,7 +34,7 @@ internal sealed class Committer : ISourcePositions
     /// <param name="committed">Positions that are durable already.</param>
     public Committer(IReadOnlyList<SourcePosition> committed)
     {
-        Positions = new PositionLedger(committed, Work.Set) { Awaited = Hurry };
+        Positions = new PositionLedger(committed, Work.Set) { Awaited = RequestUrgentCommit };
         IsNew = committed.Count == 0;
     }
 
@@ -165,7 +165,7 @@ internal sealed class Committer : ISourcePositions
     }
 
     /// <summary>Returns whether the next commit is urgent, and whether any fragments are waiting for it.</summary>
-    public (bool IsUrgent, bool HasFragments) Look()
+    public (bool IsUrgent, bool HasFragments) GetPending()
     {
         lock (_gate) return (IsUrgent, _submitted.Count > 0);
     }
@@ -215,7 +215,7 @@ internal sealed class Committer : ISourcePositions
     private bool IsUrgent =>
         _isAwaited || _submittedBytes >= GroupBytes || _flushes.Count + _steps.Count > 0 || _isStopping;
 
-    private void Hurry()
+    private void RequestUrgentCommit()
     {
         lock (_gate) _isAwaited = true;
         Urgent.Set();

@@ -105,18 +105,21 @@ internal sealed class CommitterLoop(
 
     private async Task CommitUntilStoppedAsync(CancellationToken cancel)
     {
-        for (var stopping = false; !stopping;)
+        var stopping = false;
+        while (!stopping)
         {
             if (_full is not null) await inbox.Work.WaitAsync(FullRetryInterval, time, cancel);
             else if (_failures == 0 && _waiting.Count == 0 && _flushes.Count == 0) await inbox.Work.WaitAsync(cancel);
             await WaitForGroupAsync(cancel);
-            stopping = _isStopping = Collect();
+            _isStopping = TakeInbox();
+            stopping = _isStopping;
             await RunStepsAsync(cancel);
             await ChooseAsync(stopping, cancel);
             if (_round.Count + _waiting.Count + _ready.Count + _notes.Count > 0) _groupedAt = time.GetTimestamp();
-            if (!await TryCommitAsync(cancel))
+            var isDiskWorking = await TryCommitAsync(cancel);
+            if (!isDiskWorking)
             {
-                stopping &= _failures >= StopAttemptsMax;
+                if (_failures < StopAttemptsMax) stopping = false;
                 await Task.Delay(Retries.Delay(_failures), time, cancel);
             }
 
@@ -129,8 +132,10 @@ internal sealed class CommitterLoop(
     /// <remarks>Acknowledgements need no disk sync, and a kill before their commit causes a resend.</remarks>
     private async ValueTask WaitForGroupAsync(CancellationToken cancel)
     {
-        while (UntilDue() is var left && left > TimeSpan.Zero)
+        while (true)
         {
+            var left = GetTimeUntilDue();
+            if (left <= TimeSpan.Zero) return;
             await inbox.Urgent.WaitAsync(left, time, cancel);
             if (_failures > 0 || !inbox.TryTakeAcknowledged(_acknowledged)) continue;
             try
@@ -138,24 +143,24 @@ internal sealed class CommitterLoop(
                 await CommitAcknowledgedAsync(cancel);
                 Turned?.Invoke();
             }
-            catch (IOException refusal)
+            catch (IOException failure)
             {
-                NoteRefusal(refusal);
+                NoteFailure(failure);
                 return;
             }
         }
     }
 
-    private TimeSpan UntilDue()
+    private TimeSpan GetTimeUntilDue()
     {
-        var (isUrgent, hasFragments) = inbox.Look();
-        if (isUrgent || _groupedAt is not { } at) return TimeSpan.Zero;
+        var (isUrgent, hasFragments) = inbox.GetPending();
+        if (isUrgent || _groupedAt is null) return TimeSpan.Zero;
         var interval = hasFragments || _waiting.Count + _round.Count > 0 ? GroupInterval : PositionsInterval;
-        return interval - time.GetElapsedTime(at);
+        return interval - time.GetElapsedTime(_groupedAt.Value);
     }
 
     /// <returns>Whether the loop ends after this commit.</returns>
-    private bool Collect()
+    private bool TakeInbox()
     {
         var known = _forgotten.Count;
         var isStopping = inbox.TakeAll(_waiting, _acknowledged, _forgotten, _flushes);
@@ -205,7 +210,8 @@ internal sealed class CommitterLoop(
 
         if (_waiting.Count == 0) _waitingSince = null;
         else _waitingSince ??= time.GetTimestamp();
-        if (_waitingSince is { } since && (stopping || time.GetElapsedTime(since) > WaitMax))
+        var mustForce = _waitingSince is { } since && (stopping || time.GetElapsedTime(since) > WaitMax);
+        if (mustForce)
         {
             _events.CommitForced(_waiting.Count);
             _round.AddRange(_waiting);
@@ -262,9 +268,9 @@ internal sealed class CommitterLoop(
             if (_full is not null || _failures > 0) await CommitAcknowledgedAsync(cancel);
             if (HasUncommitted) await CommitRoundAsync(cancel);
         }
-        catch (IOException refusal)
+        catch (IOException failure)
         {
-            NoteRefusal(refusal);
+            NoteFailure(failure);
             return _failures == 0;
         }
 
@@ -275,9 +281,9 @@ internal sealed class CommitterLoop(
         return true;
     }
 
-    private void NoteRefusal(IOException refusal)
+    private void NoteFailure(IOException failure)
     {
-        if (refusal is SpoolFullException full)
+        if (failure is SpoolFullException full)
         {
             if (_full != full.Limit || _failures > 0) _events.SpoolFull(full);
             _full = full.Limit;
@@ -286,7 +292,7 @@ internal sealed class CommitterLoop(
         else
         {
             _full = null;
-            _events.CommitFailed(++_failures, refusal);
+            _events.CommitFailed(++_failures, failure);
         }
     }
 
@@ -315,7 +321,8 @@ internal sealed class CommitterLoop(
     /// from it, does not fit.</exception>
     private async ValueTask CommitRoundAsync(CancellationToken cancel)
     {
-        for (var countMax = _round.Count; ;)
+        var countMax = _round.Count;
+        while (true)
         {
             var count = CommitPart.EndOf(_round, countMax);
             try

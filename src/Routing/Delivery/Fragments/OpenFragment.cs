@@ -73,7 +73,7 @@ internal sealed class OpenFragment
         if (batch.Losses is { } source) _unrepeatable.Add((source, entries));
         if (batch.Checkpoint is not { } checkpoint)
         {
-            Came(batch.Arrival, entries, lineBytes);
+            CountArrived(batch.Arrival, entries, lineBytes);
             return;
         }
 
@@ -124,7 +124,7 @@ internal sealed class OpenFragment
     }
 
     /// <summary>Counts lines that have no checkpoint, so that the fragment can carry their ledger notes.</summary>
-    private void Came(string arrival, long lines, long bytes)
+    private void CountArrived(string arrival, long lines, long bytes)
     {
         if (_came is [.., var last] && last.Arrival == arrival)
             _came[^1] = (arrival, last.Lines + lines, last.Bytes + bytes);

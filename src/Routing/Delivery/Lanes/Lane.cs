@@ -197,8 +197,10 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             Spill();
             _ages.Clear();
-            _fragments = _bytes = 0;
-            (_cursors, _spilled) = (new LaneCursors(), new SpilledStreams());
+            _fragments = 0;
+            _bytes = 0;
+            _cursors = new LaneCursors();
+            _spilled = new SpilledStreams();
             _empty.Raise();
         }
     }
@@ -227,7 +229,9 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             _bytes += fragment.Body.Length;
             _addedBytes += fragment.Body.Length;
             _lineBytes += fragment.Facts.LineBytes;
-            if (!_cursors.IsSpilled && window.TryTake(fragment.BytesHeld))
+            // Behind a fragment that is only in the spool, no other may stay in memory, or it would be sent first.
+            var staysInMemory = !_cursors.IsSpilled && window.TryTake(fragment.BytesHeld);
+            if (staysInMemory)
             {
                 fragment.Retain();
                 _ready.Enqueue(fragment);
@@ -245,7 +249,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
-        for (var hasGathered = false; ;)
+        var hasGathered = false;
+        while (true)
         {
             var barrier = await PassBarrierAsync(cancel);
             var late = hasGathered ? null : FindLate(limit);
@@ -260,10 +265,11 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             bool isInDoubt;
             lock (_gate)
             {
-                // the fragment arrived after the barrier was checked
+                // Such a fragment has arrived after the barrier was checked, so check again.
                 if (_ready.TryPeek(out var first) && first.Id > barrier) continue;
                 isInDoubt = Take(taken, limit, barrier);
-                (after, until) = (_cursors.LoadedTo, _cursors.LastId);
+                after = _cursors.LoadedTo;
+                until = _cursors.LastId;
             }
 
             if (taken.Count > 0)
@@ -272,8 +278,9 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
                 return isInDoubt;
             }
 
-            if (after >= until) await _more.WaitAsync(cancel);
-            else await ReadAsync(after, until, wantsMore: limit.LineBytes >= LargeReadBytesMax, cancel);
+            var hasUnloaded = after < until;
+            if (hasUnloaded) await ReadAsync(after, until, wantsMore: limit.LineBytes >= LargeReadBytesMax, cancel);
+            else await _more.WaitAsync(cancel);
         }
     }
 
@@ -326,7 +333,12 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             }
 
             // Fragments that the disk has lost are never acknowledged.
-            if (_ready.Count == 0 && _cursors.AcknowledgedTo >= _cursors.LastId) _fragments = _bytes = 0;
+            if (_ready.Count == 0 && _cursors.AcknowledgedTo >= _cursors.LastId)
+            {
+                _fragments = 0;
+                _bytes = 0;
+            }
+
             if (_fragments == 0) _empty.Raise();
         }
 
@@ -338,7 +350,12 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     public async ValueTask<(int Entries, long LineBytes)> DropOldestAsync(long bytesMax, CancellationToken cancel)
     {
         long after, until;
-        lock (_gate) (after, until) = (_cursors.DropAfter, _cursors.LastId);
+        lock (_gate)
+        {
+            after = _cursors.DropAfter;
+            until = _cursors.LastId;
+        }
+
         var read = await spool.ReadAsync(key, after, ReadFragmentsMax, bytesMax, cancel);
         List<Fragment> dropped;
         lock (_gate)
@@ -356,10 +373,12 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
         const string Outcome = LedgerOutcome.DroppedPrefix + DropReason.BacklogFull;
         committer.Acknowledge(
-            [.. dropped.Select(one => new Acknowledgement(one.Id, key.Endpoint) { Outcome = Outcome })], []);
+            [.. dropped.Select(fragment => new Acknowledgement(fragment.Id, key.Endpoint) { Outcome = Outcome })], []);
         foreach (var fragment in read) fragment.Release();
         Group.Settled.Set();
-        return (dropped.Sum(one => one.Facts.Entries), dropped.Sum(one => (long)one.Facts.LineBytes));
+        var entries = dropped.Sum(fragment => fragment.Facts.Entries);
+        var lineBytes = dropped.Sum(fragment => (long)fragment.Facts.LineBytes);
+        return (entries, lineBytes);
     }
 
     public void NoteBegun(long to)
@@ -485,6 +504,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             bytes += fragment.Facts.UncompressedLength;
             var fits = lineBytes <= limit.LineBytes
                 || (bytes <= limit.CatchUpBytes && limit.IsLate(fragment, time.GetUtcNow()));
+            // The first fragment is taken even if it is too large. A push is in doubt as a whole, or not at all.
             if (taken.Count > 0 && (!fits || _cursors.IsInDoubt(fragment.Id) != isInDoubt)) break;
             Debug.Assert(taken.Count == 0 || taken[^1].Id < fragment.Id, "a lane would change the order of its lines");
             taken.Add(_ready.Dequeue());
@@ -499,7 +519,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         int bytesMax;
         lock (_gate)
         {
-            _hasLargeRead = _hasLargeRead || (wantsMore && window.LargeReads.TryEnter(0));
+            if (wantsMore && !_hasLargeRead) _hasLargeRead = window.LargeReads.TryEnter(0);
             bytesMax = _hasLargeRead ? LargeReadBytesMax : ReadBytesMax;
         }
 
@@ -515,15 +535,19 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
                     _spilled.Recall(fragment);
                     _ready.Enqueue(fragment);
                 }
-                else fragment.Release(); // dropped, or committed during the read and left for the next one
+                else
+                {
+                    fragment.Release(); // dropped, or committed during the read and left for the next one
+                }
             }
 
             // An empty result means that the fragments were acknowledged before a restart.
-            var isNone = read.Count == 0 || read[0].Id > until;
-            _cursors.FinishLoad(isNone ? until : Math.Min(read[^1].Id, until));
+            var isEmptyRead = read.Count == 0 || read[0].Id > until;
+            _cursors.FinishLoad(isEmptyRead ? until : Math.Min(read[^1].Id, until));
             if (_ready.Count == before) EndLargeRead();
-            if (!isNone || _cursors.IsSpilled) return;
-            _fragments = _bytes = 0;
+            if (!isEmptyRead || _cursors.IsSpilled) return;
+            _fragments = 0;
+            _bytes = 0;
             _empty.Raise();
         }
 

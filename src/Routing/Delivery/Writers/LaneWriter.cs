@@ -45,6 +45,7 @@ internal sealed class LaneWriter : LaneRunner
         var result = await _driver.RunAsync(InFlight.FindAll(PushBody.IsWhole), IsInDoubt, cancel);
         if (result is null)
         {
+            // The queue has taken the fragments back, to leave out a stream that was set aside.
             Progress.Settled(bytes: 0);
             InFlight.Clear();
             return;
@@ -81,7 +82,8 @@ internal sealed class LaneWriter : LaneRunner
 
         var isUnverified = _driver.IsUnverified;
         if (isUnverified) NoteUnverified(sent - result.Unverified.Sum(origin => (long)origin.Entries));
-        var unverified = isUnverified ? ListAccepted(result, letters)
+        var unverified = isUnverified
+            ? ListAccepted(result, letters)
             : result.Unverified.ConvertAll(origin => new UnverifiedLines(origin.Fragment.Account, origin.Entries));
         _lane.Queue.Acknowledge(InFlight, letters,
             fragment => result.Expired.Contains(fragment) ? LedgerOutcome.DroppedPrefix + DropReason.TooOld : null,

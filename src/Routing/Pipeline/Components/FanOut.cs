@@ -28,8 +28,8 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
     public virtual async ValueTask SendAsync(TBatch batch, CancellationToken cancel)
     {
         Sample(batch);
-        if (receivers() is var current && !ReferenceEquals(current, _receivers))
-            await FollowAsync(current, batch, cancel);
+        var current = receivers();
+        if (!ReferenceEquals(current, _receivers)) await UpdateInletsAsync(current, batch, cancel);
         if (_inlets.Length == 0)
         {
             batch.Dispose();
@@ -42,11 +42,15 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         var sent = 0;
         try
         {
-            for (; sent <= copies.Length; sent++)
+            while (sent <= copies.Length)
+            {
                 await _inlets[sent].SendAsync(sent == 0 ? batch : copies[sent - 1], cancel);
+                sent++;
+            }
         }
         finally
         {
+            // After a fault, the inlet that failed owns its batch, and the later copies have no owner.
             for (var i = sent; i < copies.Length; i++) FanOut.Abandon(copies[i]);
         }
     }
@@ -76,7 +80,9 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         // Only log lines are sampled.
     }
 
-    private async ValueTask FollowAsync(
+    /// <summary>Opens inlets for new receivers. Flushes and closes the inlets of removed ones.</summary>
+    /// <param name="batch">Abandoned if a flush fails, because the caller then cannot send it.</param>
+    private async ValueTask UpdateInletsAsync(
         IReadOnlyList<IReceiver<TBatch>> current, TBatch batch, CancellationToken cancel)
     {
         var before = _inlets;
@@ -94,8 +100,11 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         var closed = 0;
         try
         {
-            for (; closed < before.Length; closed++)
+            while (closed < before.Length)
+            {
                 if (!kept[closed]) await before[closed].ReleaseAsync(ending: true, cancel);
+                closed++;
+            }
         }
         finally
         {
@@ -182,10 +191,13 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
         _hasRest = true;
         try
         {
-            while (GetLinesMax() is var linesMax && rest.Count > linesMax)
+            while (true)
             {
+                var linesMax = GetLinesMax();
+                if (rest.Count <= linesMax) break;
                 var part = rest.TakeFirst(linesMax);
-                var checkpoint = part.Checkpoint = rest.Checkpoint?.HoldBackRest(rest.Entries);
+                var checkpoint = rest.Checkpoint?.HoldBackRest(rest.Entries);
+                part.Checkpoint = checkpoint;
                 rest.Checkpoint = null;
                 await SendPartAsync(part, isFull: true, cancel);
                 rest.Checkpoint = checkpoint?.NextPart();

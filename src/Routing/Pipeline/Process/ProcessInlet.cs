@@ -46,20 +46,24 @@ public sealed class ProcessInlet(
     public async ValueTask SendAsync(LogBatch batch, CancellationToken cancel)
     {
         var sent = false;
-        (_losses, _arrival) = (batch.Losses, batch.Arrival);
+        _losses = batch.Losses;
+        _arrival = batch.Arrival;
         try
         {
             sampler.Offer(batch);
-            var elapsed = Elapsed();
+            var elapsed = GetElapsed();
             _silence.NoteBatch(elapsed, batch.Count);
-            var instance = await FollowAsync(batch.Checkpoint, cancel);
+            var instance = await UpdateInstanceAsync(batch.Checkpoint, cancel);
             if (_stored is null && batch.Checkpoint?.HeldLines is HeldLines lines) Attach(lines, instance);
-            var delay = instance.Run(batch, Now(), elapsed, _silence.Now, ending: false);
-            if (instance.HoldsLines) Count(isHolding: true);
+            var delay = instance.Run(batch, GetUnixTime(), elapsed, _silence.Now, ending: false);
+            if (instance.HoldsLines) SetHolding(isHolding: true);
             instance.NoteDropped(batch);
-            if (_stored is not null) Store();
+
+            // Held lines must survive a restart: either they are stored, or the position stays before them.
+            if (_stored is not null) StoreHeldLines();
             else if (!instance.HoldsLines) _held = null;
             else if (batch.Checkpoint is { } checkpoint) _held = checkpoint.HeldBackTo(instance.EarliestHeld);
+
             if (delay > TimeSpan.Zero) await Task.Delay(delay, time, cancel);
             sent = true;
             await next.SendAsync(batch, cancel);
@@ -79,8 +83,8 @@ public sealed class ProcessInlet(
             if (_instance is { HoldsLines: true })
             {
                 if (_stored is { Lines.IsBlocked: true }) _silence.NoteBlocked();
-                else _silence.NoteIdle(Elapsed());
-                var instance = await FollowAsync(null, cancel);
+                else _silence.NoteIdle(GetElapsed());
+                var instance = await UpdateInstanceAsync(null, cancel);
                 if (instance.HoldsLines) await ReleaseAsync(instance, ending, null, cancel);
             }
 
@@ -95,12 +99,12 @@ public sealed class ProcessInlet(
     public void Dispose()
     {
         if (_stored is var (lines, holder, _)) lines.Detach(holder);
-        else if (_instance is { HoldsLines: true }) GiveUp(_instance.CountHeld());
-        Forget();
+        else if (_instance is { HoldsLines: true }) CountLost(_instance.CountHeld());
+        DropInstance();
         next.Dispose();
     }
 
-    private void GiveUp(int entries)
+    private void CountLost(int entries)
     {
         if (_losses is not null) _losses.GiveUp(entries);
         else if (_held is null) Host?.Events.Ledger.Missed(Host.Id, "given_up", entries);
@@ -109,11 +113,11 @@ public sealed class ProcessInlet(
     private void EndCall()
     {
         var isHolding = _instance is { HoldsLines: true };
-        if (isHolding) _silence.NoteReturn(Elapsed());
-        Count(isHolding);
+        if (isHolding) _silence.NoteReturn(GetElapsed());
+        SetHolding(isHolding);
     }
 
-    private void Count(bool isHolding)
+    private void SetHolding(bool isHolding)
     {
         if (isHolding == _isCounted) return;
         _isCounted = isHolding;
@@ -121,16 +125,19 @@ public sealed class ProcessInlet(
         else Holding?.Remove();
     }
 
-    private void Forget()
+    private void DropInstance()
     {
-        (_compiled, _instance, _stored) = (null, null, null);
-        Count(isHolding: false);
+        _compiled = null;
+        _instance = null;
+        _stored = null;
+        SetHolding(isHolding: false);
     }
 
     private void Attach(HeldLines lines, PipelineInstance instance)
     {
-        if (Host is not { } host) return;
-        var holder = lines.Attach(host.Id, Forget);
+        var host = Host;
+        if (host is null) return;
+        var holder = lines.Attach(host.Id, DropInstance);
         var stages = new StoredStages(instance, holder.Key, host.Labels);
         _stored = (lines, holder, stages);
         LogRestarted(stages.Restore(holder.Records, _silence.Now));
@@ -145,27 +152,40 @@ public sealed class ProcessInlet(
     }
 
     /// <returns>Whether the held lines have changed.</returns>
-    private bool Store() =>
-        _stored is var (lines, holder, stages) && lines.Update(holder, stages.Save(_arrival));
+    private bool StoreHeldLines()
+    {
+        if (_stored is null) return false;
+        var (lines, holder, stages) = _stored.Value;
+        return lines.Update(holder, stages.Save(_arrival));
+    }
 
-    private async ValueTask<PipelineInstance> FollowAsync(Checkpoint? current, CancellationToken cancel)
+    /// <summary>Returns this source's instance of the stages. After a reload, replaces it first, and moves or flushes
+    /// the lines that the old instance holds.</summary>
+    private async ValueTask<PipelineInstance> UpdateInstanceAsync(Checkpoint? current, CancellationToken cancel)
     {
         var compiled = pipeline();
         if (ReferenceEquals(compiled, _compiled)) return _instance!;
         var instance = compiled.Instantiate();
-        if (_instance is { HoldsLines: true } before && !TryMove(before, compiled, instance))
-            await ReleaseAsync(before, ending: true, current, cancel);
+        var before = _instance;
+        if (before is not null && before.HoldsLines)
+        {
+            var isMoved = TryMove(before, compiled, instance);
+            if (!isMoved) await ReleaseAsync(before, ending: true, current, cancel);
+        }
+
         if (_stored is var (lines, holder, _))
             _stored = (lines, holder, new StoredStages(instance, holder.Key, Host!.Labels));
         _compiled = compiled;
-        return _instance = instance;
+        _instance = instance;
+        return instance;
     }
 
     /// <returns>False if the held lines cannot be moved to the new pipeline, and must be flushed through the old
     /// stages.</returns>
     private bool TryMove(PipelineInstance before, CompiledPipeline compiled, PipelineInstance instance)
     {
-        if (Host is not { } host) return false;
+        var host = Host;
+        if (host is null) return false;
         var key = new HolderKey(host.Id, Route: 0);
         var previous = new StoredStages(before, key, host.Labels);
         var stages = new StoredStages(instance, key, host.Labels);
@@ -189,15 +209,17 @@ public sealed class ProcessInlet(
         var sent = false;
         try
         {
-            var delay = instance.Run(batch, Now(), Elapsed(), _silence.Now, ending);
+            var delay = instance.Run(batch, GetUnixTime(), GetElapsed(), _silence.Now, ending);
             if (_stored?.Lines is { } lines)
             {
-                if (!Store()) return;
+                var hasChanged = StoreHeldLines();
+                if (!hasChanged) return;
                 batch.Checkpoint = lines.RetainStep();
             }
             else
             {
-                if (batch.Count == 0 && instance.EarliestHeld == earliest) return;
+                var isUnchanged = batch.Count == 0 && instance.EarliestHeld == earliest;
+                if (isUnchanged) return;
                 batch.Checkpoint = current ?? (instance.HoldsLines ? _held?.NextHeld() : _held?.NextReleased());
                 current?.Retain();
             }
@@ -214,7 +236,7 @@ public sealed class ProcessInlet(
         }
     }
 
-    private long Now() => UnixNanoseconds.Of(time.GetUtcNow());
+    private long GetUnixTime() => UnixNanoseconds.Of(time.GetUtcNow());
 
-    private long Elapsed() => UnixNanoseconds.Of(time.GetElapsedTime(0));
+    private long GetElapsed() => UnixNanoseconds.Of(time.GetElapsedTime(0));
 }

@@ -56,7 +56,14 @@ internal sealed class FileTail : IAsyncDisposable
     public string Path => _path.Name;
 
     /// <summary>The tail's problem, or its hint if it has no problem.</summary>
-    public Fault? Fault => (_path.Problem ?? _path.Hint) is { } fault ? fault with { Subject = Path } : null;
+    public Fault? Fault
+    {
+        get
+        {
+            var fault = _path.Problem ?? _path.Hint;
+            return fault is null ? null : fault with { Subject = Path };
+        }
+    }
 
     /// <summary>A file at this path has been read, in this run or before.</summary>
     public bool HasHistory => _files.HasHistory;
@@ -94,7 +101,8 @@ internal sealed class FileTail : IAsyncDisposable
     public void Recover(IReadOnlyList<SourcePosition> positions)
     {
         var recovery = new FileRecovery(_path, _files, _folder, positions, _stored);
-        if (!recovery.TryRun()) _recovery = recovery;
+        var isRecovered = recovery.TryRun();
+        if (!isRecovered) _recovery = recovery;
     }
 
     public void Start()
@@ -171,7 +179,8 @@ internal sealed class FileTail : IAsyncDisposable
         var isRoutine = !retiring && !_path.IsRetiring;
         _path.IsRetiring = retiring;
         // Each scan wakes the idle tails together, instead of their own timers. A tail that reads needs no wakeup.
-        if (!_watch.TakeHasRead() || !isRoutine) _watch.Pulse();
+        var hasRead = _watch.TakeHasRead();
+        if (!hasRead || !isRoutine) _watch.Pulse();
     }
 
     private async Task RunOnceAsync(CancellationToken cancel)
@@ -194,7 +203,8 @@ internal sealed class FileTail : IAsyncDisposable
 
     private async Task FollowAsync(CancellationToken cancel)
     {
-        if (!await FinishRecoveryAsync(cancel))
+        var isRecovered = await FinishRecoveryAsync(cancel);
+        if (!isRecovered)
         {
             await EndAsync(cancel);
             return;
@@ -204,19 +214,10 @@ internal sealed class FileTail : IAsyncDisposable
         _watch.MayHaveChanged = true; // a fault may have interrupted a survey
         foreach (var file in _files) file.BeginRun(_setting.OpenInlet());
         var isLastPass = false;
-        for (;;)
+        while (true)
         {
             cancel.ThrowIfCancellationRequested();
-            if (_watch.IsCheckDue(_files.AreWatched))
-            {
-                _path.Hangs.SetAccessing(true);
-                _follower.Follow();
-                _path.Hangs.SetAccessing(false);
-            }
-
-            _follower.RestartIfAsked();
-            _follower.ReopenIfAsked();
-            _follower.FollowCopies();
+            UpdateFiles();
             var outcome = await _reader.ReadAllAsync(cancel);
             _recorder.UpdatePoints();
             _follower.ShowState();
@@ -232,8 +233,8 @@ internal sealed class FileTail : IAsyncDisposable
             foreach (var file in _files)
             {
                 // The rest of a held line may be in a file that cannot be read yet.
-                if (file.Inlet.HoldsLines && outcome == PassOutcome.CaughtUp && !_path.HasObstacle)
-                    await file.Inlet.ReleaseAsync(KubeletLog.HasNextRun(_path.Name), cancel);
+                var mayRelease = file.Inlet.HoldsLines && outcome == PassOutcome.CaughtUp && !_path.HasObstacle;
+                if (mayRelease) await file.Inlet.ReleaseAsync(KubeletLog.HasNextRun(_path.Name), cancel);
             }
 
             _hints.Update();
@@ -253,6 +254,21 @@ internal sealed class FileTail : IAsyncDisposable
         }
     }
 
+    /// <summary>Before a pass, applies rotations, requests to restart or reopen, and new copies.</summary>
+    private void UpdateFiles()
+    {
+        if (_watch.IsCheckDue(_files.AreWatched))
+        {
+            _path.Hangs.SetAccessing(true);
+            _follower.Follow();
+            _path.Hangs.SetAccessing(false);
+        }
+
+        _follower.RestartIfAsked();
+        _follower.ReopenIfAsked();
+        _follower.FollowCopies();
+    }
+
     /// <returns>False if the path stops being a target first.</returns>
     private async ValueTask<bool> FinishRecoveryAsync(CancellationToken cancel)
     {
@@ -267,7 +283,8 @@ internal sealed class FileTail : IAsyncDisposable
             }
 
             _watch.BeginCheck();
-            if (_recovery.TryRun()) _recovery = null;
+            var isRecovered = _recovery.TryRun();
+            if (isRecovered) _recovery = null;
             else await _watch.WaitAsync(_watch.GetNextPeriod(areFilesWatched: true));
         }
 
@@ -294,9 +311,10 @@ internal sealed class FileTail : IAsyncDisposable
             if (file.Inlet.HoldsLines) wait = Shorter(wait, _setting.Timings.Release);
             if (_setting.FlushAfter is { } quiet && !file.IsGone && file.Cursor.Available > 0)
                 wait = Shorter(wait, quiet);
-            if (file.IsReplaced || (_path.IsArchive && !file.IsDamageCounted))
-                wait = Shorter(wait, _setting.Timings.PartialQuiet);
-            if (_reader.GetDelay(file) is var delay && delay > TimeSpan.Zero) wait = Shorter(wait, delay);
+            var awaitsQuiet = file.IsReplaced || (_path.IsArchive && !file.IsDamageCounted);
+            if (awaitsQuiet) wait = Shorter(wait, _setting.Timings.PartialQuiet);
+            var delay = _reader.GetDelay(file);
+            if (delay > TimeSpan.Zero) wait = Shorter(wait, delay);
         }
 
         return wait;

@@ -33,8 +33,9 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     {
         try
         {
-            return await ((path.IsArchive ? files.Count > 0 : files.HasUnreadArchive)
-                ? ReadInTurnAsync(cancel) : ReadEachAsync(hasTurn: false, cancel));
+            var readsArchive = path.IsArchive ? files.Count > 0 : files.HasUnreadArchive;
+            if (readsArchive) return await ReadInTurnAsync(cancel);
+            return await ReadEachAsync(hasTurn: false, cancel);
         }
         finally
         {
@@ -73,10 +74,16 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
             if (GetDelay(file) > TimeSpan.Zero) return PassOutcome.Blocked;
             // A busy plain file must not hold the archive semaphore, which other paths need.
             if (hasTurn && !path.IsArchive && !files.HasUnreadArchive) return PassOutcome.Progressed;
-            if (file.Phase == ReadPhase.Resuming && await ResumeAsync(file, cancel) is { } interrupted)
-                return interrupted;
+            if (file.Phase == ReadPhase.Resuming)
+            {
+                var interrupted = await ResumeAsync(file, cancel);
+                if (interrupted is not null) return interrupted.Value;
+            }
+
+            // Rotations are followed during every wait, so the list of files may have changed.
             if (files.Count != count) return PassOutcome.Rearranged;
-            if (await ReadAsync(file, cancel) is not PassOutcome.CaughtUp and var outcome) return outcome;
+            var outcome = await ReadAsync(file, cancel);
+            if (outcome != PassOutcome.CaughtUp) return outcome;
             if (files.Count != count) return PassOutcome.Rearranged;
         }
 
@@ -91,21 +98,27 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         var resuming = _setting.Positions.ResumeAsync(file.Key, cancel).AsTask();
         if (!resuming.IsCompleted) await follower.FollowUntilAsync(resuming);
         var position = await resuming;
-        if (file.TryResume(position)) return null;
-        var outcome = Truncate(file, ReadPart.Of(position) ?? file.Read);
+        var isResumed = file.TryResume(position);
+        if (isResumed) return null;
+        var outcome = HandleTruncation(file, ReadPart.Of(position) ?? file.Read);
         if (outcome == PassOutcome.Blocked) file.PostponeResume();
         return outcome;
     }
 
     private async ValueTask<PassOutcome> ReadAsync(Generation file, CancellationToken cancel)
     {
-        for (var atEnd = PassOutcome.CaughtUp; !file.IsGone;)
+        var atEnd = PassOutcome.CaughtUp;
+        while (!file.IsGone)
         {
             path.Hangs.SetAccessing(!file.File.IsCompressed); // a seek in a large archive can take minutes
             file.Refresh(_setting.Time.GetTimestamp());
-            var (content, from, count) = (file.File.Content, file.Cursor.Offset, files.Count);
+            var content = file.File.Content;
+            var from = file.Cursor.Offset;
+            var count = files.Count;
             if (content.IsResting) return atEnd;
-            if (!file.IsBegun && (file.IsReplaced || file.BeganShredded) && file.File.IsShredded(_setting.Format))
+            var mayBeShredded = !file.IsBegun && (file.IsReplaced || file.BeganShredded);
+            var isShredded = mayBeShredded && file.File.IsShredded(_setting.Format);
+            if (isShredded)
             {
                 path.Hangs.SetAccessing(false);
                 file.NoteRead(isAtEnd: true);
@@ -121,16 +134,18 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                     await follower.FollowUntilAsync(_lines.ReserveAsync(cancel));
                     if (files.Count != count) return PassOutcome.Rearranged;
                     break;
-                case ReadOutcome.Truncated when file.IsBegun: return Truncate(file, file.Read);
+                case ReadOutcome.Truncated when file.IsBegun:
+                    return HandleTruncation(file, file.Read);
                 case ReadOutcome.Truncated:
                     file.Rewind();
                     break;
                 case ReadOutcome.Lines:
-                    if (await ForwardAsync(file, from, batch!, cancel) is { } outcome) return outcome;
+                    var outcome = await ForwardAsync(file, from, batch!, cancel);
+                    if (outcome is not null) return outcome.Value;
                     atEnd = PassOutcome.Progressed;
                     break;
                 default:
-                    // the end was just found: read again to flush the last line
+                    // The end was just found, so read again to flush the last line.
                     if (content.IsComplete && !flush) break;
                     content.Rest();
                     file.NoteRead(isAtEnd: true);
@@ -143,13 +158,18 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     }
 
     /// <summary>Whether a last line without a line feed is sent. That of a damaged archive never is.</summary>
-    private bool IsLastLineDue(Generation file) => file.File.IsCompressed
-        ? file.File.Content.IsComplete
-        : (_setting.FlushAfter is { } quiet && path.IsOver(quiet, file.ChangedAt))
-            || (file.IsReplaced && path.IsOver(_setting.Timings.PartialQuiet, file.ChangedAt));
+    private bool IsLastLineDue(Generation file)
+    {
+        if (file.File.IsCompressed) return file.File.Content.IsComplete;
+        if (_setting.FlushAfter is { } quiet && path.IsOver(quiet, file.ChangedAt)) return true;
+        return file.IsReplaced && path.IsOver(_setting.Timings.PartialQuiet, file.ChangedAt);
+    }
 
-    private PassOutcome Truncate(Generation file, in ReadPart read) =>
-        follower.TryTruncate(file, read) ? PassOutcome.Rearranged : PassOutcome.Blocked;
+    private PassOutcome HandleTruncation(Generation file, in ReadPart read)
+    {
+        var isHandled = follower.TryTruncate(file, read);
+        return isHandled ? PassOutcome.Rearranged : PassOutcome.Blocked;
+    }
 
     /// <summary>Sends a batch, unless other lines have to go first.</summary>
     /// <returns>Null if reading should continue in this file.</returns>
@@ -168,7 +188,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         {
             // After the read, not before: a file that was copied and emptied in between would be missed.
             file.File.Refresh();
-            if (SurveyBefore(file) is { } outcome)
+            var outcome = SurveyBefore(file);
+            if (outcome is not null)
             {
                 batch.Dispose();
                 file.Rewind();
@@ -181,10 +202,17 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
 
         await SendAsync(file, from, batch, cancel);
         // Late lines of the older files go first.
-        if ((files.Count > 1 && files.Newest == file) || path.IsRestartAsked) return PassOutcome.Progressed;
-        if (watch.MayHaveChanged) follower.Follow();
-        else if (files.Count == 1 && file.File is { IsWatched: true, IsCompressed: false } && file.IsAtEnd
-            && file.Cursor.Available == 0) return PassOutcome.CaughtUp; // inotify reports further lines
+        var hasOlderFiles = files.Count > 1 && files.Newest == file;
+        if (hasOlderFiles || path.IsRestartAsked) return PassOutcome.Progressed;
+        if (watch.MayHaveChanged)
+        {
+            follower.Follow();
+            return null;
+        }
+
+        // inotify reports further lines of such a file, so no read is needed to confirm its end.
+        var isOnlyWatchedFile = files.Count == 1 && file.File.IsWatched && !file.File.IsCompressed;
+        if (isOnlyWatchedFile && file.IsAtEnd && file.Cursor.Available == 0) return PassOutcome.CaughtUp;
         return null;
     }
 
@@ -194,7 +222,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     {
         if (file.IsSurveyed) return null;
         var before = files.ToArray();
-        return follower.Survey() switch
+        var survey = follower.Survey();
+        return survey switch
         {
             SurveyOutcome.Failed => PassOutcome.Blocked,
             SurveyOutcome.Complete when !file.IsGone && files.ToArray().SequenceEqual(before) => null,
@@ -206,10 +235,13 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     {
         // A line that stages hold from the previous file may continue in this one, unless lines between the two are
         // lost.
-        var older = files.ToArray().TakeWhile(one => one != file).Where(one => one.IsBegun).ToList();
+        var older = files.ToArray().TakeWhile(other => other != file).Where(other => other.IsBegun).ToList();
         var last = older is [.., { IsGone: false, HasHeir: false, HoldsEarlierLines: false }] ? older[^1] : null;
-        foreach (var one in older)
-            if (one != last) await one.ReleaseAsync(cancel);
+        foreach (var other in older)
+        {
+            if (other != last) await other.ReleaseAsync(cancel);
+        }
+
         if (last is { Inlet.HoldsLines: true } && !path.IsArchive) file.Continue(last, first);
         else if (last is not null) await last.ReleaseAsync(cancel);
         file.BeginReading();
@@ -225,7 +257,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         try
         {
             path.ShowUnread(files.MeasureUnread(file, from));
-            batch.Checkpoint = checkpoint = file.CreateCheckpoint();
+            checkpoint = file.CreateCheckpoint();
+            batch.Checkpoint = checkpoint;
             checkpoint.HasOldLines = from < file.InitialSize || file.File.IsCompressed;
         }
         catch (Exception failed) when (failed is PositionLostException or IOException)

@@ -39,14 +39,25 @@ internal sealed class Push
         _fragments = fragments;
         _plan = new PushPlan(context, Result);
         ApplyAgeLimit(now);
-        for (var first = 0; first < fragments.Count;)
+
+        // Consecutive fragments form a group if all of them are new, or all have saved progress.
+        var first = 0;
+        while (first < fragments.Count)
         {
             var isNew = getProgress(fragments[first]) is null;
-            var end = fragments.FindIndex(first, fragment => getProgress(fragment) is null != isNew);
-            var group = fragments[first..(end < 0 ? fragments.Count : end)];
-            if (isNew) _plan.Add(group, doubt);
-            else PushProgress.Restore(group, getProgress, context.Decode, _plan, Result);
-            if (!isNew) _save = SaveState.Saved;
+            var end = fragments.FindIndex(first, fragment => (getProgress(fragment) is null) != isNew);
+            if (end < 0) end = fragments.Count;
+            var group = fragments[first..end];
+            if (isNew)
+            {
+                _plan.Add(group, doubt);
+            }
+            else
+            {
+                PushProgress.Restore(group, getProgress, context.Decode, _plan, Result);
+                _save = SaveState.Saved;
+            }
+
             first += group.Count;
         }
 
@@ -117,8 +128,14 @@ internal sealed class Push
             }
 
             var verdict = _context.Decide(answer).Verdict;
-            if (verdict == Verdict.Accepted) _answered.Enqueue(new AnsweredPart(part, answer));
-            else if (!AnswerTable.IsRetried(verdict)) rejected.Add(new AnsweredPart(part, answer));
+            if (verdict == Verdict.Accepted)
+            {
+                _answered.Enqueue(new AnsweredPart(part, answer));
+            }
+            else if (!AnswerTable.IsRetried(verdict))
+            {
+                rejected.Add(new AnsweredPart(part, answer));
+            }
             else
             {
                 Requeue(part, AnswerTable.MayBeStored(answer));
@@ -143,8 +160,9 @@ internal sealed class Push
             part.Doubt = places is null ? Doubt.Unresolved : Doubt.NotFound;
             if (places is null || entries is null) continue;
 
-            var own = Array.FindAll(entries.All, place => places.Contains(first + place));
-            if (own.Length < entries.Count) _plan.Replace(part, own.Length == 0 ? [] : [[entries.Cut(own)]]);
+            // If the endpoint has some of the part's entries, only the others are sent again.
+            var absent = Array.FindAll(entries.All, place => places.Contains(first + place));
+            if (absent.Length < entries.Count) _plan.Replace(part, absent.Length == 0 ? [] : [[entries.Cut(absent)]]);
             first += entries.Count;
         }
     }
@@ -191,7 +209,7 @@ internal sealed class Push
         ApplyAgeLimit(now);
         while (_steps.Count == 0)
         {
-            if (_attempt is not null) Continue(_attempt);
+            if (_attempt is not null) ContinueAttempt(_attempt);
             else if (_answered.TryDequeue(out var answered)) BeginAttempts(answered.Part, answered.Answer, now);
             else if (_plan.Parts.Count == 0) _steps.Enqueue(new PushStep.Finish());
             else Schedule(_plan.Parts[0], now);
@@ -235,6 +253,11 @@ internal sealed class Push
     private bool NeedsLookup(PushPart part) =>
         part.Doubt == Doubt.Open && part.State == PartState.Queued && _context.CanLookUp;
 
+    /// <summary>Whether an empty request must test the endpoint first, because a failure would put the part in
+    /// doubt.</summary>
+    private bool NeedsEndpointTest(PushPart part) =>
+        part.Request.AvoidsDoubt && !_context.Link.IsResponsive && _endpointTest == EndpointTestState.Due;
+
     private void Schedule(PushPart first, PushTime now)
     {
         if (!SavesProgress && _plan.Parts.Any(part => part.Request.IsRepeatHarmful)) _save = SaveState.Unsaved;
@@ -244,18 +267,28 @@ internal sealed class Push
             // Streams that keep failing are searched together, because a search takes minutes.
             _steps.Enqueue(new PushStep.Search(_plan.JoinFirst(), _stuck with { Rest = null }));
         }
-        else if (first.Request.AvoidsDoubt && !_context.Link.IsResponsive && _endpointTest == EndpointTestState.Due)
+        else if (NeedsEndpointTest(first))
+        {
             _steps.Enqueue(new PushStep.AwaitEndpoint());
-        else if (_lookups == LookupMode.Together && NeedsLookup(first)) _steps.Enqueue(PlanLookup());
-        else ScheduleRequests(first, now);
+        }
+        else if (_lookups == LookupMode.Together && NeedsLookup(first))
+        {
+            _steps.Enqueue(PlanLookup());
+        }
+        else
+        {
+            ScheduleRequests(first, now);
+        }
     }
 
     private void ScheduleRequests(PushPart first, PushTime now)
     {
         // An endpoint that may be down gets one request at a time, so that a failure leaves few entries in doubt.
         var backend = _context.Backend;
-        var parts = _context.Link.IsResponsive && _context.Receiver.AllowsParallel
-            ? _plan.ListParallel(part => !NeedsLookup(part) && !backend.ExpectsRejection(part)) : [first];
+        var maySendInParallel = _context.Link.IsResponsive && _context.Receiver.AllowsParallel;
+        var parts = maySendInParallel
+            ? _plan.ListParallel(part => !NeedsLookup(part) && !backend.ExpectsRejection(part))
+            : [first];
         var wait = backend.Reserve(parts);
         if (wait > TimeSpan.Zero) _steps.Enqueue(new PushStep.Pace(wait));
 
@@ -292,7 +325,7 @@ internal sealed class Push
         _attempt = new PushStep.Attempt(part, attempts);
     }
 
-    private void Continue(PushStep.Attempt attempt)
+    private void ContinueAttempt(PushStep.Attempt attempt)
     {
         var (part, attempts) = attempt;
         var settled = attempts.Result;
@@ -300,15 +333,20 @@ internal sealed class Push
         part.State = attempts.IsAnswered ? PartState.Sent : PartState.Queued;
         if (attempts.SendsEntries && _plan.IsStale(part))
         {
+            // The request has become stale while it waited, so its remaining entries are composed again.
             _attempt = null;
             _lookups = LookupMode.OneByOne;
             var fragments = part.Request.Fragments;
             part.Retry = part.Retry with { Failures = settled.Failures, IsResumed = true };
             _plan.Replace(part, [settled.Rest is null ? fragments : [_context.Decode(fragments)!.Cut(settled.Rest)]]);
         }
-        else if (attempts.Step is not PushStep.Finish) _steps.Enqueue(attempt);
+        else if (attempts.Step is not PushStep.Finish)
+        {
+            _steps.Enqueue(attempt);
+        }
         else if (settled.Verdict == Verdict.Stuck && _plan.Parts.Count > 1)
         {
+            // A part that keeps failing must not delay the others, so it goes last.
             _attempt = null;
             _lookups = LookupMode.Together;
             _stuck = settled;

@@ -94,7 +94,7 @@ internal sealed class PushDriver : IPushPort
         var attempts = new RequestAttempts(_context, body, policy, answer: null, Now.Elapsed);
         while (attempts.Step is not PushStep.Finish)
         {
-            await RunAsync(attempts, onSent: null, cancel);
+            await RunAttemptStepAsync(attempts, onSent: null, cancel);
             EndSearchIfTakenBack();
         }
 
@@ -138,7 +138,7 @@ internal sealed class PushDriver : IPushPort
             _stopRule = push.StopRule;
             try
             {
-                await RunAsync(push, step, overdue);
+                await RunStepAsync(push, step, overdue);
             }
             catch (OperationCanceledException) when (overdue.IsCancellationRequested || _isTakenBack)
             {
@@ -154,12 +154,12 @@ internal sealed class PushDriver : IPushPort
         _ => false,
     };
 
-    private async ValueTask RunAsync(Push push, PushStep step, CancellationToken cancel)
+    private async ValueTask RunStepAsync(Push push, PushStep step, CancellationToken cancel)
     {
         switch (step)
         {
             case PushStep.Attempt attempt:
-                await RunAsync(attempt.Attempts, push.OnSent, cancel);
+                await RunAttemptStepAsync(attempt.Attempts, push.OnSent, cancel);
                 break;
             case PushStep.SendAll all:
                 var bodies = all.Parts.ConvertAll(part => part.CreateBody());
@@ -168,10 +168,12 @@ internal sealed class PushDriver : IPushPort
                     answer => answer is null ? answer : _context.Review(answer.Value, Now.Elapsed, isParallel: true)));
                 break;
             case PushStep.LookUpAll lookUp:
-                push.OnLookup(lookUp, await Backend.Lookup!.FindMissingAsync(lookUp.Body, cancel));
+                var missing = await Backend.Lookup!.FindMissingAsync(lookUp.Body, cancel);
+                push.OnLookup(lookUp, missing);
                 break;
             case PushStep.Search search:
-                push.OnConclusion(search, await SearchAsync(push, search, cancel), Now);
+                var conclusion = await SearchAsync(push, search, cancel);
+                push.OnConclusion(search, conclusion, Now);
                 break;
             case PushStep.Save save:
                 _queue.NoteProgress(save.Progress);
@@ -186,7 +188,7 @@ internal sealed class PushDriver : IPushPort
         }
     }
 
-    private async ValueTask RunAsync(RequestAttempts attempts, Action<int>? onSent, CancellationToken cancel)
+    private async ValueTask RunAttemptStepAsync(RequestAttempts attempts, Action<int>? onSent, CancellationToken cancel)
     {
         switch (attempts.Step)
         {
@@ -195,7 +197,8 @@ internal sealed class PushDriver : IPushPort
                 attempts.OnAnswer(send.Body.IsTest ? answer : _context.Review(answer, Now.Elapsed), Now.Elapsed);
                 return;
             case PushStep.LookUp lookUp:
-                attempts.OnLookup(await Backend.Lookup!.FindAsync(lookUp.Body, lookUp.HasFailed, cancel), Now.Elapsed);
+                var found = await Backend.Lookup!.FindAsync(lookUp.Body, lookUp.HasFailed, cancel);
+                attempts.OnLookup(found, Now.Elapsed);
                 return;
             case PushStep.AwaitRelease:
                 await _requests.AwaitReleaseAsync(cancel);
@@ -209,7 +212,8 @@ internal sealed class PushDriver : IPushPort
                 break;
             case PushStep.SetAside setAside:
                 _isTakenBack = _queue.TryReturnSetAside();
-                var stuck = _isTakenBack ? null : _failingStreams.FindDue(setAside);
+                if (_isTakenBack) break;
+                var stuck = _failingStreams.FindDue(setAside);
                 if (stuck is not null) _isTakenBack = await _failingStreams.TrySetAsideAsync(stuck, cancel);
                 break;
             case PushStep.Report report:

@@ -41,7 +41,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         if (!lane.Endpoint.TimeSharding || doubt != Doubt.None) return [.. requests];
 
         var before = UnixNanoseconds.Of(lane.Time.GetUtcNow() - LokiLimits.OutOfOrderWindow);
-        var heavy = requests.FindAll(one => one.Own?.Oldest < before && one.Own.Bytes >= TimeShards.HeavyBytes);
+        var heavy = requests.FindAll(
+            request => request.Own?.Oldest < before && request.Own.Bytes >= TimeShards.HeavyBytes);
         var moved = heavy.ConvertAll<Fragment>(request => Shards.MoveUnsent(request.Fragments[0], before));
         return [.. requests.Except(heavy), .. Compose(moved)];
     }
@@ -51,7 +52,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
     public bool IsStale(PushRequest request)
     {
         var composed = (ComposedRequest)request;
-        return NeedsProof && (lane.Time.GetUtcNow() > composed.LateAt || Knowledge.RateLimits > composed.RateLimits);
+        if (!NeedsProof) return false;
+        return lane.Time.GetUtcNow() > composed.LateAt || Knowledge.RateLimits > composed.RateLimits;
     }
 
     public TimeSpan Reserve(IReadOnlyList<PushPart> parts)
@@ -82,8 +84,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
         Knowledge.NoteRateLimit(limit.Streams, limit.Rate);
         // Loki sends no Retry-After. A retry before its bucket has refilled would again be stored only in part.
-        return answer.RetryAfter > TimeSpan.Zero ? answer
-            : answer with { RetryAfter = limit.GetRefillTime(body.Facts.UncompressedLength) };
+        if (answer.RetryAfter > TimeSpan.Zero) return answer;
+        return answer with { RetryAfter = limit.GetRefillTime(body.Facts.UncompressedLength) };
     }
 
     public Decision Decide(in PushAnswer answer) => LokiAnswers.Decide(answer, lane.Endpoint.RetryOnRateLimit);
@@ -189,7 +191,10 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         NoteAnswered(request, isAccepted: false);
         var stored = entries.NotRefused(entries.All);
         if (stored.Length > 0)
-            LastAccepted.Keep(entries.Slice([.. entries.ByStream(stored).Select(stream => stream[^1]).Order()]));
+        {
+            var lastOfEachStream = entries.ByStream(stored).Select(stream => stream[^1]);
+            LastAccepted.Keep(entries.Slice([.. lastOfEachStream.Order()]));
+        }
 
         // A search retries by itself, so an outage during it can make fresh lines late.
         var unproven = lane.Time.GetUtcNow() > request.LateAt ? stored : late.ListUnverified(stored);
