@@ -1,3 +1,4 @@
+using Weir.Cluster.Tests.Support;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Support;
 using Xunit.Abstractions;
@@ -13,7 +14,7 @@ public sealed class WriterPathTests(ITestOutputHelper output)
         TrialFleet.TryAsync(output, BlockSpareAsync), TrialFleet.TryAsync(output, SplitAsync));
 
     [Fact]
-    public Task Hosts_fail_over_to_a_new_writer_whose_actor_port_was_never_open() =>
+    public Task The_check_names_a_new_writer_whose_actor_port_was_never_open() =>
         TrialFleet.TryAsync(output, JoinWithoutActorPortAsync);
 
     private static async Task JoinWithoutActorPortAsync(TrialFleet fleet)
@@ -22,13 +23,11 @@ public sealed class WriterPathTests(ITestOutputHelper output)
         foreach (var writer in fleet.Writers) await writer.Machine.DropAsync("tcp dport 12348");
         await fleet.JoinAsync(writers: 2, hosts: 1);
         var first = fleet.Writers[0];
-        await fleet.Lines.FlowAsync(fleet.Hosts);
 
-        await first.ChecksAsync(0);
-        await first.StopAsync();
-
-        await fleet.Lines.FlowAsync(fleet.Hosts);
-        await fleet.Lines.ArrivedOnceAsync();
+        // Hosts learn only of the members of the cluster, so they depend on the first writer.
+        await Eventually.SeeAsync(
+            "the closed port", () => first.AskAsync("cluster", "check"),
+            check => check.ExitCode == 1 && check.Output.Contains($"{fleet.Writers[1].Machine.Address}:12348"));
     }
 
     private static async Task BlockSpareAsync(TrialFleet fleet)
