@@ -44,8 +44,8 @@ internal static partial class VariableSpelling
             .OrderBy(known => Suggestion.Distance(name, known))
             .ThenByDescending(known => known.AsSpan().CommonPrefixLength(name)).First();
 
-    // Matches the variables that the kubelet sets for each Service, such as WEIR_LOKI_SERVICE_HOST for one named
-    // weir-loki.
+    // Matches the variables that the kubelet sets for each Service, such as NAME_SERVICE_HOST. For a Service
+    // named weir-loki, they look like Weir's own.
     [GeneratedRegex(
         @"^\w+_(SERVICE_(HOST|PORT\w*)=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)")]
     private static partial Regex ServiceLink();
