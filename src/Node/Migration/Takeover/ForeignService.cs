@@ -1,6 +1,7 @@
 using System.Net;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Migration.Takeover;
@@ -16,6 +17,11 @@ internal sealed class ForeignService(string name) : IForeignService
 
     private const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
         | UnixFileMode.OtherRead;
+
+    /// <summary>How long a service that systemd has just started may take to execute its program.</summary>
+    private static readonly TimeSpan ExecutedWithin = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan ListEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly string _unit = name.EndsWith(".service", StringComparison.Ordinal) ? name : $"{name}.service";
 
@@ -50,8 +56,20 @@ internal sealed class ForeignService(string name) : IForeignService
     /// </summary>
     public async Task<bool> HasDisconnectedTmpAsync() => await ShowAsync("PrivateTmpEx") == "disconnected";
 
-    /// <inheritdoc cref="ServiceUnit.ListProcesses"/>
-    public async Task<IEnumerable<string>> ListProcessesAsync() => (await ServiceUnit.ShowAsync(_unit)).ListProcesses();
+    /// <returns>The service's process of Promtail or Alloy; null if it runs neither.</returns>
+    public async Task<RunningCommand?> FindCollectorAsync()
+    {
+        // systemd calls a service of Type=simple running as soon as it has forked, before its program is executed.
+        var deadline = new Deadline(TimeProvider.System, ExecutedWithin);
+        while (true)
+        {
+            var processes = await ListProcessesAsync();
+            var commands = processes.Select(RunningCommand.Read);
+            var collector = commands.FirstOrDefault(command => command.Dialect is not null);
+            if (collector is not null || deadline.Left <= TimeSpan.Zero) return collector;
+            await Task.Delay(ListEvery, TimeProvider.System);
+        }
+    }
 
     /// <returns>The <c>ExecStart</c> for Weir; null if the service's own does not name the program.</returns>
     public async Task<string?> TranslateCommandAsync(RunningCommand running)
@@ -149,6 +167,10 @@ internal sealed class ForeignService(string name) : IForeignService
             _ = await DeleteAsync(file);
         }
     }
+
+    /// <inheritdoc cref="ServiceUnit.ListProcesses"/>
+    private async Task<IEnumerable<string>> ListProcessesAsync() =>
+        (await ServiceUnit.ShowAsync(_unit)).ListProcesses();
 
     private async Task<string> ShowAsync(string property)
     {

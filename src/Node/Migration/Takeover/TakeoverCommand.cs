@@ -89,8 +89,7 @@ internal static class TakeoverCommand
         if (service.IsFinished) return $"the takeover of {name} is finished: Weir runs as weir.service";
         if (service.StartsWeir) return $"{name} already runs Weir: {service.DropIn}";
         if (!await service.IsRunningAsync()) return $"{name} is not running: start it first";
-        var running = (await service.ListProcessesAsync()).Select(RunningCommand.Read)
-            .FirstOrDefault(process => process.Dialect is not null);
+        var running = await service.FindCollectorAsync();
         if (running is null || await service.TranslateCommandAsync(running) is not { } command)
         {
             return $"the ExecStart of {name} starts neither alloy nor promtail. In a wrapper script, replace the "
