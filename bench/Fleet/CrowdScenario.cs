@@ -27,19 +27,27 @@ internal static class CrowdScenario
         var token = JoinToken.Read(await File.ReadAllTextAsync(fleet.HostTokenFile));
         var hosts = Enumerable.Range(0, count).Select(number => new LightHost(number, token)).ToList();
         var writer = fleet.Writers[0];
-        Console.WriteLine($"The writer without hosts: {writer.Cost.Mebibytes} MB.");
+        var emptyMebibytes = writer.Cost.Mebibytes;
+        Console.WriteLine($"The writer without hosts: {emptyMebibytes} MB.");
         Console.WriteLine("| phase | seconds | writer, cores | RSS | peak RSS | reports/s | fragments/s | pushes/s |");
         Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|");
         try
         {
-            await MeasureAsync("joining", () => Parallel.ForEachAsync(
+            var joining = await MeasureAsync("joining", () => Parallel.ForEachAsync(
                 hosts, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, (host, _) => host.JoinAsync()));
-            await MeasureAsync("reports alone", () => Task.Delay(duration / 2));
+            var reporting = await MeasureAsync("reports alone", () => Task.Delay(duration));
             string? checkFailure = null;
-            await MeasureAsync("cluster check", async () => checkFailure = await CheckAsync(fleet, count));
+            if (setup.FindOption("--no-check") is null)
+                await MeasureAsync("cluster check", async () => checkFailure = await CheckAsync(fleet, count));
             await MeasureAsync("first lines", () => OfferAsync(duration / 2));
             latencies.Take();
-            await MeasureAsync("lines", () => OfferAsync(duration));
+            var delivering = await MeasureAsync("lines", () => OfferAsync(duration));
+            var reportSeconds = reporting.CpuSeconds / reporting.Reports;
+            var offerSeconds = (delivering.CpuSeconds - delivering.Reports * reportSeconds) / delivering.Fragments;
+            Console.WriteLine($"The writer's CPU ms: {1000 * joining.CpuSeconds / count:F2} for an enrolment, "
+                + $"{1000 * reportSeconds:F3} for a report, {1000 * offerSeconds:F3} for an offer. Its KB for a host: "
+                + $"{1024 * (reporting.Mebibytes - emptyMebibytes) / count} when connected, "
+                + $"{1024 * (delivering.Mebibytes - emptyMebibytes) / count} when delivering.");
             var (median, high) = latencies.Take();
             Console.WriteLine($"Latency from the fragment's making: median {median} ms, 99 % {high} ms.");
             if (count >= AskedMax) await Task.WhenAll(OfferAsync(duration), TimeStatusAsync(setup, fleet));
@@ -61,7 +69,7 @@ internal static class CrowdScenario
             await Setup.AwaitLinesAsync(sink, Count().Fragments * LightFragment.Lines);
         }
 
-        async Task MeasureAsync(string phase, Func<Task> run)
+        async Task<Phase> MeasureAsync(string phase, Func<Task> run)
         {
             var (cpu, before, pushes) = (writer.Cost.CpuSeconds, Count(), sink.Requests);
             var started = Stopwatch.GetTimestamp();
@@ -71,6 +79,8 @@ internal static class CrowdScenario
                 $"| {phase} | {seconds:F1} | {(cost.CpuSeconds - cpu) / seconds:F3} | {cost.Mebibytes} MB "
                 + $"| {cost.PeakMebibytes} MB | {(now.Reports - before.Reports) / seconds:F0} "
                 + $"| {(now.Fragments - before.Fragments) / seconds:F0} | {(sink.Requests - pushes) / seconds:F0} |");
+            return new Phase(
+                cost.CpuSeconds - cpu, cost.Mebibytes, now.Reports - before.Reports, now.Fragments - before.Fragments);
         }
     }
 
@@ -129,4 +139,7 @@ internal static class CrowdScenario
 
         Console.WriteLine($"The requests of the Cluster screen: {string.Join(", ", seconds)} s.");
     }
+
+    /// <summary>What the writer has used in one phase, and what the hosts have sent.</summary>
+    private sealed record Phase(double CpuSeconds, long Mebibytes, long Reports, long Fragments);
 }

@@ -15,6 +15,14 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     private const string Pipeline = "\tstage.json {\n\t\texpressions = { ts = \"\", level = \"\", app = \"\" }\n\t}\n"
         + Timestamp + "\tstage.labels {\n\t\tvalues = { level = \"\", app = \"\" }\n\t}\n";
 
+    /// <summary>Four levels and six paths make 24 streams. The id stands for a trace id.</summary>
+    private const string Metadata = $$"""
+        stage.json { expressions = { ts = "", level = "", path = "", trace_id = "id" } }
+        {{Timestamp}}
+        stage.labels { values = { level = "", path = "" } }
+        stage.structured_metadata { values = { trace_id = "" } }
+        """;
+
     private const string Detect = "\tstage.detect { }\n";
 
     private const string Thread = @"[^\]]+";
@@ -50,6 +58,7 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     [
         new("raw", (lines, number) => lines.Next(number), ""),
         new("pipeline", (lines, number) => lines.Next(number), Pipeline),
+        new("metadata", (lines, number) => lines.Next(number), Metadata),
         new("late", (lines, number) => lines.Next(number, lines.GetTime(number).AddDays(-1)), Pipeline),
         new("five", (lines, number) => lines.Next(number),
             "\tstage.json {\n\t\texpressions = { ts = \"\", level = \"\", app = \"\", id = \"\" }\n\t}\n"
