@@ -65,6 +65,7 @@ nav:
       - alerts.md
       - Telegram, Teams and PagerDuty: alert-webhooks.md
   - Operate:
+      - syslog.md
       - Send data:
           - grafana-cloud.md
           - tenants.md
