@@ -155,6 +155,20 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
         }
     }
 
+    /// <summary>Skips time until a command or an API request has finished.</summary>
+    /// <remarks>The node asks itself for the data, and gives up after five seconds, which a few steps skip. No time is
+    /// therefore skipped while it awaits such an answer.</remarks>
+    protected async Task<T> SkipUntilFinishedAsync<T>(string what, Task<T> running)
+    {
+        var requests = Running.Cluster.Participation.Requests;
+        await UntilAsync(what, async () =>
+        {
+            await Signals.PollAsync("the node to answer itself", () => !requests.IsAwaitingAnswer);
+            return running.IsCompleted;
+        });
+        return await running;
+    }
+
     protected Task<int> CheckAsync() => AskAsync("status", "--check");
 
     /// <summary>Runs a command against the node, and replaces <c>Output</c>.</summary>

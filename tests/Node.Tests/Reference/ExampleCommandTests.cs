@@ -166,8 +166,7 @@ public sealed class ExampleCommandTests : FaultTrial
         foreach (var request in recorder.Requests)
         {
             var sending = Admin.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-            await UntilAsync("the node's response", () => sending.IsCompleted);
-            using var response = await sending;
+            using var response = await SkipUntilFinishedAsync("the node's response", sending);
             if (!response.IsSuccessStatusCode)
                 Assert.Fail($"{request.RequestUri} {response.StatusCode} {await response.Content.ReadAsStringAsync()}");
         }

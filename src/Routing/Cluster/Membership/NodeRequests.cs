@@ -50,6 +50,9 @@ public sealed class NodeRequests(
     /// shows the problem behind a loss in the ledger. Null unless the node is a host or writer of a cluster.</summary>
     internal Presence? Presence { get; init; }
 
+    /// <summary>Whether a request of this node is waiting for its answer.</summary>
+    internal bool IsAwaitingAnswer => !_asked.IsEmpty;
+
     /// <summary>Asks a node and waits for <see cref="MembershipLimits.AnswerWithin"/> at the most.</summary>
     public async ValueTask<NodeAnswer> AskAsync(string node, Request request, CancellationToken cancel)
     {

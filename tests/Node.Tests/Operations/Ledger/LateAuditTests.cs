@@ -180,12 +180,21 @@ public sealed class LateAuditTests : FaultTrial
     {
         await ReadAsync(hoursOld: 0);
         await ExpectLedgerAsync("delivered");
-        _query.Delay = cancel => new(Task.Delay(Timeout.Infinite, cancel));
+        var queried = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _query.Delay = cancel =>
+        {
+            queried.TrySetResult();
+            return new(Task.Delay(Timeout.Infinite, cancel));
+        };
+        var printed = Errors.GetStringBuilder().Clear();
 
-        var audit = AuditAsync(_query, "--timeout", "1m");
-        await UntilAsync("the end of the audit", () => audit.IsCompleted);
+        // The audit first asks the node for its counts. Skipping time before the query would make that time out.
+        var audit = AuditAsync(_query, "--timeout", "1h");
+        await queried.Task.WaitAsync(Signals.Patience);
+        await UntilAsync("a line of progress", () => printed.Length > 0);
+        Time.Skip(TimeSpan.FromHours(1));
 
-        Assert.Equal(2, await audit);
+        Assert.Equal(2, await audit.WaitAsync(Signals.Patience));
         Assert.Equal(3, Answer.GetProperty("overdue_lines").GetInt32());
         Assert.Empty(Answer.GetProperty("findings").EnumerateArray());
         Assert.Contains("0 of 1", Errors.ToString());

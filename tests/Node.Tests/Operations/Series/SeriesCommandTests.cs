@@ -327,8 +327,7 @@ public sealed class SeriesCommandTests : FaultTrial
         Output.GetStringBuilder().Clear();
         var running = InvokeAsync(
             [SeriesCommand.Create()], ["series", .. arguments, "--addr", Admin.Address.Authority]);
-        await UntilAsync("the report", () => running.IsCompleted);
-        return await running;
+        return await SkipUntilFinishedAsync("the report", running);
     }
 
     private sealed class AcceptingClient : IPushClient
