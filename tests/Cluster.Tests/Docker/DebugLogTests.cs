@@ -25,6 +25,9 @@ public sealed class DebugLogTests : IDisposable
         await weir.SaidAsync("msg=\"push failed\"");
         loki.Mood = () => SinkMood.Accept;
         await loki.WaitAsync(lines => lines.Count() == 12, TimeSpan.FromMinutes(2), "a line of each container");
+        // The log reaches the test through a pipe, so it can be behind the pushes.
+        for (var number = 1; number <= 12; number++)
+            await weir.SaidAsync($"reader started\" container=app-{number} ");
         var lines = weir.Log.Split('\n').Where(line => line.Contains("level=debug")).ToList();
         var configuration = await File.ReadAllTextAsync(ConfigurationPath);
         await File.WriteAllTextAsync(ConfigurationPath, configuration.Replace("/app-.*", "/app-."));

@@ -135,7 +135,8 @@ public sealed class HostTests(EngineFixture engine, JournaldFixture journald, Qu
             """namedprocess_namegroup_num_procs{instance="puck", job="integrations/process", groupname="dockerd"}""",
             """container_last_seen{instance="puck", job="integrations/cadvisor", name="athena-app-1"}""",
         ];
-        foreach (var query in expected) Assert.Equal(1, await prometheus.NumberAsync($"count({query})"));
+        // On a busy machine, a scrape can time out, which makes its series stale until the next one.
+        foreach (var query in expected) await prometheus.UntilAsync($"count({query})", 1, Patience, log);
     }
 
     /// <summary>Runs a container that logs one line through Docker's syslog driver.</summary>

@@ -30,9 +30,12 @@ public sealed class QueriedLoki : IAsyncLifetime
     }
 
     /// <summary>Gets each push that the sink accepts, and gives the answer to it.</summary>
-    public void Attach(LokiSink sink, string tenant)
+    /// <remarks>It returns once Loki is ready. A push that waited for the start could time out, and the sink would then
+    /// get its lines twice.</remarks>
+    public async Task AttachAsync(LokiSink sink, string tenant)
     {
         _client ??= StartAsync();
+        await _client;
         sink.Gateway = async (context, next) =>
         {
             using var body = new MemoryStream();

@@ -51,7 +51,7 @@ public abstract class SetupTrial(EngineFixture engine, QueriedLoki loki) : SinkT
     /// <param name="environment">As <c>NAME=value</c>.</param>
     protected async Task<WeirProcess> StartAsAsync(string command, params string[] environment)
     {
-        loki.Attach(Sink, _tenant);
+        await loki.AttachAsync(Sink, _tenant);
         var weir = WeirProcess.RunAs("/usr/bin/env", Folder, [.. environment, .. Link(command)]);
         try
         {

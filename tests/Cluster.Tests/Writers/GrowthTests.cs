@@ -97,6 +97,7 @@ public sealed class GrowthTests : IAsyncLifetime
 
         _variables.Add("WEIR_LOKI_TENANT=shop");
         await RestartAsync();
+        await SeeDeliveryAsync(); // the audit would report a backlog as missing lines
 
         var audit = await AskAsync("audit");
         Assert.Equal(2, audit.ExitCode);
@@ -113,6 +114,7 @@ public sealed class GrowthTests : IAsyncLifetime
             $"--cluster.listen-addr={address}", $"--cluster.advertise-addr={address}", "--cluster.node-name=writer",
             $"--cluster.actor-port={LoopbackPort.Pick()}", "--server.http.listen-addr=127.0.0.1:0");
         await _writer.SaidAsync("this node is a writer");
+        await _writer.SaidAsync("weir1-"); // standard output can be read later than the log
         var token = _writer.Log.Split().First(word => word.StartsWith("weir1-", StringComparison.Ordinal));
 
         await RestartAsync("cluster", "join", token);
