@@ -90,6 +90,9 @@ public sealed class WriterRecoveryTests(ITestOutputHelper output)
         var revoked = await other.AskAsync("cluster", "revoke", "h0");
         revoked.Expect(0);
         Assert.Contains($" {one.Name} ", revoked.Errors, StringComparison.Ordinal);
+        var created = await other.ClusterAsync("token", "--name", "split");
+        created.Expect(0);
+        Assert.Contains($" {one.Name} ", created.Errors, StringComparison.Ordinal);
         await fleet.HealAsync();
         var healed = Stopwatch.GetTimestamp();
 

@@ -4,6 +4,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Values;
 using static Weir.Node.Operations.Requests.AdminCommands;
+using static Weir.Node.Operations.Requests.DecisionWarnings;
 
 namespace Weir.Node.Cluster.Commands;
 
@@ -11,22 +12,6 @@ namespace Weir.Node.Cluster.Commands;
 /// cluster decisions.</summary>
 internal static class ClusterDecisionCommands
 {
-    public static string DescribeNotStored(Screen screen) =>
-        $"weir: the change is in effect, but not in the writer's database yet: see {screen.Suggest("weir status")}";
-
-    /// <summary>Warns on standard error if a change is not stored yet, or has not reached all writers.</summary>
-    /// <param name="effect">What an unreached writer still does, such as "accepts the host".</param>
-    public static void WarnIfIncomplete(
-        AdminClient client, bool isStored, IEnumerable<string>? unreached, string effect)
-    {
-        if (!isStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
-        foreach (var writer in unreached ?? [])
-        {
-            client.Errors.WriteLine(Readable.Line(
-                $"weir: the writer {writer} is unreachable, and {effect} until it reaches another one"));
-        }
-    }
-
     public static Command CreateHistory()
     {
         var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };

@@ -115,7 +115,7 @@ internal static class ForgetCommand
         if (DescribeLoss(forgotten) is { } loss) client.Output.WriteLine($"lost unless the hosts return: {loss}");
         foreach (var host in hosts.ExceptBy(forgotten.Select(host => host.Id), host => host.Id))
             client.Errors.WriteLine(Readable.Line($"weir: {host.Name} is left out: it has just returned or retired"));
-        ClusterDecisionCommands.WarnIfIncomplete(client, isStored, unreached, "expects the hosts");
+        DecisionWarnings.WarnIfIncomplete(client, isStored, unreached, "expects the hosts");
         return ExitCodes.Done;
     }
 
@@ -140,7 +140,7 @@ internal static class ForgetCommand
                 + $"{Readable.Bytes(forgotten.BacklogBytes)} at its last report, and any lines read since");
         }
 
-        ClusterDecisionCommands.WarnIfIncomplete(
+        DecisionWarnings.WarnIfIncomplete(
             client, forgotten.IsStored, forgotten.UnreachedWriters, "expects the node");
         return ExitCodes.Done;
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Security.Cryptography;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
@@ -125,11 +126,8 @@ internal sealed class TokenCommand
             var receipt = await LocalWriter.CallAsync(
                 member, "named tokens", (writer, options) => writer.AddTokenAsync(record, options), cancel);
             if (receipt.Problem.Length > 0) throw new EnrolmentException(receipt.Problem);
-            if (!receipt.IsStored)
-            {
-                var errors = Screen.Of(parsed.InvocationConfiguration.Error);
-                errors.WriteLine(ClusterDecisionCommands.DescribeNotStored(errors));
-            }
+            var errors = Screen.Of(parsed.InvocationConfiguration.Error);
+            DecisionWarnings.WarnIfIncomplete(errors, receipt.IsStored, receipt.UnreachedWriters, "rejects the token");
         }
 
         await parsed.InvocationConfiguration.Output.WriteLineAsync(token);

@@ -36,7 +36,8 @@ internal sealed class PeerService(
         await sync.Ready.WaitAsync(context.CancellationToken);
         try
         {
-            return new DecisionReceipt { IsStored = (await sync.PublishAsync([tokens.Add(request)])).IsStored };
+            var (isStored, unreached) = await sync.PublishAsync([tokens.Add(request)]);
+            return new DecisionReceipt { IsStored = isStored, UnreachedWriters = { unreached } };
         }
         catch (InvalidDataException rejected)
         {

@@ -322,12 +322,8 @@ internal static class LanesCommand
             var unreached = done.UnreachedWriters ?? [];
             var paused = unreached.Count == 0 ? "paused on all nodes" : "paused";
             client.Output.WriteLine($"lane {done.Lane} is {(done.IsPaused ? paused : "resumed")}");
-            foreach (var writer in unreached)
-            {
-                client.Errors.WriteLine(Readable.Line(
-                    $"weir: the writer {writer} is unreachable, and gets the change when it reaches another one"));
-            }
-
+            // The response does not say whether the change is stored.
+            DecisionWarnings.WarnIfIncomplete(client, isStored: true, unreached, "keeps the lane's former state");
             return 0;
         }, cancel));
         return command;
