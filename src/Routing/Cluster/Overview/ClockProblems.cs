@@ -32,13 +32,16 @@ internal sealed class ClockProblems : IProblemKind
         var ahead = facts.Members.Where(member => member.IsLive && member.State.ClockMs > 0)
             .Select(member => (Member: member, By: AheadOf(member))).OrderBy(one => one.By).ToList();
         if (ahead.Count < 2) yield break;
-        var (middle, truth) = ahead[ahead.Count / 2];
+        // Two nodes have no majority. The writer's clock is then the reference, as it is for the link of a host.
+        var isPair = ahead.Count == 2;
+        var (middle, truth) = isPair && ahead[0].Member.IsWriter && !ahead[1].Member.IsWriter
+            ? ahead[0] : ahead[ahead.Count / 2];
         foreach (var (member, by) in ahead)
         {
             var difference = by - truth;
             if (difference.Duration() < DifferenceMax) continue;
             yield return Create(facts, member.Id, NodeFaults.ClockDiffers.Create(facts.Names.Of(middle.Id))
-                .With(difference > TimeSpan.Zero ? "ahead" : "behind", difference.Duration()));
+                .With(difference > TimeSpan.Zero ? "ahead" : "behind", difference.Duration()).With("is_pair", isPair));
         }
     }
 

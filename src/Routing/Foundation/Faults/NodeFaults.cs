@@ -114,7 +114,8 @@ internal static class NodeFaults
     {
         Meaning = "The node's clock differs from the clocks of other nodes by at least 30 s.",
         Cause = "it is [[{ahead:time} ahead of]][[{behind:time} behind]] that of {subject}",
-        Remedy = "check its time synchronisation (`timedatectl`, `chronyc tracking`)",
+        Remedy = "check its time synchronisation (`timedatectl`, `chronyc tracking`)"
+            + "[[{is_pair:if}, and that of {subject}, because either clock may be wrong]]",
         Runbook = "WeirEntriesRefused",
     };
 

@@ -24,6 +24,28 @@ public sealed class WriterClockTests
 
         var overview = ClusterOverview.Of("w", members, new LanePauses(time), now, null);
 
-        Assert.Equal("w", Assert.Single(overview.Problems).Node);
+        var problem = Assert.Single(overview.Problems);
+        Assert.Equal("w", problem.Node);
+        Assert.NotEqual("true", problem.Fault!["is_pair"]);
+    }
+
+    [Theory]
+    [InlineData(1, "ahead")]
+    [InlineData(-1, "behind")]
+    public void The_only_host_of_a_writer_is_compared_with_the_writer(int hours, string direction)
+    {
+        var time = new ManualTime();
+        var now = time.GetUtcNow();
+        NodeState[] nodes =
+        [
+            new() { Name = "w", Roles = { NodeSelf.Writer }, ClockMs = now.ToUnixTimeMilliseconds() },
+            new() { Name = "a", ClockMs = now.AddHours(hours).ToUnixTimeMilliseconds() },
+        ];
+        var members = nodes.Select(state => new Member(state.Name, now, MemberCondition.Alive, now, state)).ToList();
+
+        var overview = ClusterOverview.Of("w", members, new LanePauses(time), now, null);
+
+        var problem = Assert.Single(overview.Problems);
+        Assert.Equal(("a", "3600", "true"), (problem.Node, problem.Fault![direction], problem.Fault["is_pair"]));
     }
 }
