@@ -18,11 +18,12 @@ internal sealed record Carrier(string Refusal, string Outcome)
     /// endpoint.</summary>
     public static readonly string[] Placeholders = [LaneKey.Writers, LaneKey.Broker];
 
-    /// <returns>Null for an endpoint of this node's configuration.</returns>
+    /// <returns>Null for an endpoint of this node's configuration, and for a lane that stays on this node.</returns>
     public static Carrier? Of(in LaneKey lane) => lane.Endpoint switch
     {
         LaneKey.Broker => Broker,
-        ['@', ..] => Writers,
+        LaneKey.Decision or LaneKey.Unrouted => null,
+        ['@', ..] => Writers, // the placeholder, or the name under which a host knows an endpoint of the writers
         _ => null,
     };
 }
