@@ -47,6 +47,7 @@ internal sealed class JmesParser
         JmesTokenKind.Sum => 6,
         JmesTokenKind.Product => 7,
         JmesTokenKind.Flatten => 9,
+        // As in Alloy's library, a star binds this tightly in a product too, so a / b * c means a / (b * c).
         JmesTokenKind.Star => StarPower,
         JmesTokenKind.OpenFilter => 21,
         JmesTokenKind.Dot => 40,

@@ -109,6 +109,8 @@ public sealed class JmesPathTests
     [InlineData("l[3]-o.j", "2")]
     [InlineData("l[0] + l[1] * l[2] - -l[3]", "11")]
     [InlineData("[l[2] / o.j, l[2] // o.j, l[2] % o.j]", "[1.5,1,1]")]
+    [InlineData("l[3] / o.j * o.j", "1")] // as in Alloy, * binds more tightly than /
+    [InlineData("(l[3] / o.j) * o.j", "4")]
     [InlineData("l[0] / `0`", null)]
     [InlineData("x-y", null)]
     [InlineData("x-y || t", "true")]
