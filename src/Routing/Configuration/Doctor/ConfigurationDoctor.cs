@@ -51,7 +51,7 @@ public static class ConfigurationDoctor
         new OtlpEndpointCheck(), new Ipv4ListenerCheck(host),
         new DockerSocketCheck(host), new JournalAccessCheck(host), new PathMatchCheck(host),
         new CollectorCheck(host), new KernelFolderCheck(host), new ScrapeCheck(),
-        new WriterRulesCheck(), new TenantEndpointsCheck(),
+        new WriterRulesCheck(), new TenantEndpointsCheck(), new UrlUserCheck(),
         new UnsetVariableCheck(host), new TemplateFaultCheck(),
     ];
 }

@@ -13,6 +13,8 @@ namespace Weir.Node.Tests.Checking.Doctor;
 /// </summary>
 public sealed class BrokenConfigurationTests : CommandTrial
 {
+    private const string ClientId = "00000000-0000-0000-0000-000000000001";
+
     private static readonly string Cases =
         Path.Combine(Repository.Root, "tests", "Node.Tests", "Checking", "Doctor", "Broken");
 
@@ -190,6 +192,28 @@ public sealed class BrokenConfigurationTests : CommandTrial
             """)]);
 
         Assert.Equal(expected, read.Findings.Count(finding => finding.Code == "ipv4-only-listener"));
+    }
+
+    [Theory]
+    [InlineData("ann@", "sigv4 { region = \"eu-west-1\" }", 1)]
+    [InlineData("ann:word@", "azuread { managed_identity { client_id = \"" + ClientId + "\" } }", 1)]
+    [InlineData("", "sigv4 { region = \"eu-west-1\" }", 0)]
+    [InlineData("ann@", "", 0)]
+    public void Cloud_authentication_that_a_user_in_the_url_replaces_is_reported(string user, string block, int count)
+    {
+        var reader = new ConfigurationReader(
+            Stability.GenerallyAvailable, new ConfigurationFormat(), new ScriptedHost());
+
+        var read = reader.ReadFiles([new SourceFile("c.alloy", $$"""
+            prometheus.remote_write "out" {
+              endpoint {
+                url = "https://{{user}}metrics/api/v1/write"
+                {{block}}
+              }
+            }
+            """)]);
+
+        Assert.Equal(count, read.Findings.Count(finding => finding.Code == "no-effect"));
     }
 
     private string Said() =>
