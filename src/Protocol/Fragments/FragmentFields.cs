@@ -113,10 +113,10 @@ public sealed record FragmentFields
             if (bytes.Length < 1 + nameLength + sizeof(ushort)) break;
             var name = bytes.Slice(1, nameLength);
             var length = BinaryPrimitives.ReadUInt16LittleEndian(bytes[(1 + nameLength)..]);
-            bytes = bytes[(1 + nameLength + sizeof(ushort))..];
-            if (bytes.Length < length || fields.With(name, bytes[..length]) is not { } read) break;
+            var rest = bytes[(1 + nameLength + sizeof(ushort))..];
+            if (rest.Length < length || fields.With(name, rest[..length]) is not { } read) break;
             fields = read;
-            bytes = bytes[length..];
+            bytes = rest[length..];
         }
 
         var isWhole = bytes.Length == 0 && fields is { Node.Length: > 0, Destination.Length: > 0, Sequence: >= 0 };

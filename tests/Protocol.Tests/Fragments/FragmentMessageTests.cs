@@ -91,6 +91,20 @@ public sealed class FragmentMessageTests
         Assert.Equal(FragmentFault.Corrupt, fault);
     }
 
+    [Theory]
+    [InlineData("06 74656e616e74 0100 61", true)] // tenant "a"
+    [InlineData("06 74656e616e74 0000", true)] // an empty tenant
+    [InlineData("06 74656e616e74 0100", false)] // a tenant without its value
+    [InlineData("04 686f7572 0000", false)] // an hour of no bytes
+    public void The_last_field_must_have_its_whole_value(string last, bool isValid)
+    {
+        List<byte> bytes = [];
+        new FragmentFields { Node = "n", Destination = "d", Sequence = 0 }.Write(bytes);
+        bytes.AddRange(Convert.FromHexString(last.Replace(" ", "", StringComparison.Ordinal)));
+
+        Assert.Equal(isValid, FragmentFields.TryRead(bytes.ToArray(), out _));
+    }
+
     [Fact]
     public void Garbage_never_throws() => Fuzz.Run(2_000, random =>
     {
