@@ -84,12 +84,14 @@ public sealed record DnsReply(
                 return NameAt(message, ref at);
             case 15 when length > 2:
                 at += 2;
-                return $"{BinaryPrimitives.ReadUInt16BigEndian(data)} {NameAt(message, ref at)}";
+                if (NameAt(message, ref at) is not { } exchange) return null;
+                return $"{BinaryPrimitives.ReadUInt16BigEndian(data)} {exchange}";
             case 33 when length > 6:
                 at += 6;
+                if (NameAt(message, ref at) is not { } target) return null;
                 return string.Create(CultureInfo.InvariantCulture, $"{BinaryPrimitives.ReadUInt16BigEndian(data)} "
                     + $"{BinaryPrimitives.ReadUInt16BigEndian(data[2..])} "
-                    + $"{BinaryPrimitives.ReadUInt16BigEndian(data[4..])} {NameAt(message, ref at)}");
+                    + $"{BinaryPrimitives.ReadUInt16BigEndian(data[4..])} {target}");
             case 6:
                 return ZoneAt(message, at, ref serial);
             case 16:
