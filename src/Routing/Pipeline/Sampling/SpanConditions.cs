@@ -77,9 +77,11 @@ internal static class SpanConditions
             foreach (var condition in spans)
                 if (condition.Holds(record, out _)) return true;
             if (events.Length == 0) return false;
+            var index = 0;
             foreach (var one in record.Item.Messages(EventsField))
             {
                 record.Part = one;
+                record.EventIndex = index++;
                 foreach (var condition in events)
                     if (condition.Holds(record, out _)) return true;
             }

@@ -43,6 +43,8 @@ public sealed class PolicyArgumentTests
     [InlineData("ottl_condition { error_mode = 'ignore'; span = [`name == 'root'`] }", 3)]
     [InlineData("ottl_condition { error_mode = 'ignore'; spanevent = [`name == 'boom'`] }", 3)]
     [InlineData("ottl_condition { error_mode = 'ignore'; spanevent = [`name == 'root'`] }", 0)]
+    [InlineData("ottl_condition { error_mode = 'ignore'; spanevent = [`event_index == 1 and name == 'end'`] }", 3)]
+    [InlineData("ottl_condition { error_mode = 'ignore'; spanevent = [`event_index == 0 and name == 'end'`] }", 0)]
     [InlineData("rate_limiting { spans_per_second = 2 }", 2)]
     [InlineData("rate_limiting { spans_per_second = 2; burst_capacity = 2 }", 1)]
     [InlineData("bytes_limiting { bytes_per_second = 1000 }", 3)]
@@ -117,7 +119,7 @@ public sealed class PolicyArgumentTests
 
     private static OtlpMessage Trace(int id) => new(TelemetryText.Request(OtlpSignal.Traces, $$"""
         {'traceId':'{{id:x2}}{{0:x30}}','name':'root','startTimeUnixNano':'1','endTimeUnixNano':'100000001',
-         'traceState':'a=b, k=v','status':{'code':2},'events':[{'name':'boom'}],
+         'traceState':'a=b, k=v','status':{'code':2},'events':[{'name':'boom'},{'name':'end'}],
          'attributes':[{'key':'n','value':{'intValue':'5'} },{'key':'b','value':{'boolValue':true} }]},
         {'traceId':'{{id:x2}}{{0:x30}}','parentSpanId':'0000000000000001','startTimeUnixNano':'2'}
         """, "@service.name=shop"));
