@@ -118,7 +118,8 @@ internal sealed record UnitSetup
 
     public bool RestartsAlways { get; init; }
 
-    /// <inheritdoc cref="UnitFacts.LacksRun"/>
+    /// <summary>The id of the unit's latest invocation, for a signal that lacks it: see
+    /// <see cref="UnitFacts.LacksRun"/>.</summary>
     public string Run { get; init; } = "";
 
     /// <summary>The unit's name and its aliases.</summary>

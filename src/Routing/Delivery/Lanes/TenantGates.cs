@@ -12,8 +12,6 @@ namespace Weir.Routing.Delivery.Lanes;
 public sealed record TenantLimits(long RateBytes, long BurstBytes, long InFlightBytes);
 
 /// <summary>Holds the gates that enforce the tenant limits on lanes. Thread-safe.</summary>
-/// <param name="countServing">Counts the live writers that have work for a destination, endpoint and tenant. They share
-/// a limit equally. A result below 1 counts as 1.</param>
 public sealed class TenantGates
 {
     private readonly Lock _gate = new();
@@ -22,6 +20,8 @@ public sealed class TenantGates
     private readonly TimeProvider _time;
     private readonly Func<string, string, string, int> _countServing;
 
+    /// <param name="countServing">Counts the live writers that have work for a destination, endpoint and tenant. They
+    /// share a limit equally. A result below 1 counts as 1.</param>
     public TenantGates(TimeProvider time, Func<string, string, string, int> countServing)
     {
         _time = time;
