@@ -182,8 +182,12 @@ internal sealed partial class ComponentPages
     }
 
     /// <summary>The first sentence, for a row that links to the whole comment.</summary>
-    private static string Summarize(string comment) =>
-        KnownArgument.NoEffect().IsMatch(comment) ? "Has no effect." : $"{comment.Split(". ")[0].TrimEnd('.')}.";
+    private static string Summarize(string comment)
+    {
+        if (!KnownArgument.NoEffect().IsMatch(comment)) return $"{comment.Split(". ")[0].TrimEnd('.')}.";
+        var isRejected = comment.Contains("it is rejected", StringComparison.Ordinal);
+        return isRejected ? "Not supported. Setting it is a configuration error." : "Has no effect.";
+    }
 
     private string Linked(string page, string name, Type record) =>
         _sections.Of(record) is { } section ? $"[`{name}`]({section.LinkFrom(page)})" : $"`{name}`";
