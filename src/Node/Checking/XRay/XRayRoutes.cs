@@ -114,9 +114,10 @@ internal sealed class XRayRoutes(
             var text = request.Stages ?? TextOf(request.Component, request.OnDisk ? onDisk() : configuration.InForce);
             var tried = request.OnDisk ? text ?? throw new ComponentException(
                 $"the file on disk has no {request.Component}") : request.Stages;
-            var stages = tried is null ? null : ReadStages(tried, isTrusted: request.OnDisk);
+            var isTrusted = request.Stages is null; // only stages from the node's own files may read its environment
+            var stages = tried is null ? null : ReadStages(tried, isTrusted);
             var entry = request.Entry?.ToEntry() ?? await NextAsync(process, request.Selector, context.RequestAborted);
-            var steps = process.Trace(entry, stages, isTrusted: request.OnDisk || request.Stages is null);
+            var steps = process.Trace(entry, stages, isTrusted);
             await AdminServer.JsonAsync(
                 context, new XRayAnswer(XRayEntry.Of(entry), text, [.. steps.Select(XRayStep.Of)]));
         }

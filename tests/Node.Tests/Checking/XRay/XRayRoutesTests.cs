@@ -45,6 +45,17 @@ public sealed class XRayRoutesTests
         Assert.DoesNotContain("hunter2", answer, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Stages_of_a_request_are_not_trusted_because_it_also_names_the_file_on_disk()
+    {
+        var evaluated = await TryAsync("stage.static_labels { values = {stolen = sys.env(\"PATH\")} }", onDisk: true);
+        var templated = await TryAsync(
+            "stage.template {\n source = \"v\"\n template = `[{{ env \"PASSWORD\" }}]`\n}", onDisk: true);
+
+        Assert.DoesNotContain(Environment.GetEnvironmentVariable("PATH")!, evaluated, StringComparison.Ordinal);
+        Assert.Contains("\"v\": \"[]\"", templated, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("stage.cri { }", "t stderr F \tat a.B.c(B.java:1)", "true")]
     [InlineData("stage.detect { }", "\tat a.B.c(B.java:1)", "false")]
@@ -56,7 +67,7 @@ public sealed class XRayRoutesTests
         Assert.Contains($"\"is_unjoined_trace\": {isUnjoined}", answer, StringComparison.Ordinal);
     }
 
-    private static async Task<string> TryAsync(string stages, string line = "x")
+    private static async Task<string> TryAsync(string stages, string line = "x", bool onDisk = false)
     {
         var process = new StageProcess(File.ReadAllBytes, name => name == "PASSWORD" ? "hunter2" : null);
         await using var component = new ProcessComponent(new RecordingHost(Id), process);
@@ -71,7 +82,7 @@ public sealed class XRayRoutesTests
 
         using var answer = await rig.Client.PostAsJsonAsync("/api/v1/xray", new
         {
-            component = Id, stages, entry = new { line, timestamp = "1", labels = new { } },
+            component = Id, stages, on_disk = onDisk, entry = new { line, timestamp = "1", labels = new { } },
         });
         return await answer.Content.ReadAsStringAsync();
     }
