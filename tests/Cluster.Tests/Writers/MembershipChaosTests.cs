@@ -80,14 +80,16 @@ public sealed class MembershipChaosTests(ITestOutputHelper output) : IDisposable
         foreach (var writer in fleet.Writers)
         {
             writer.Machine.LetOut(_receiver.Port);
+            // By default, the messages about an alert that fires in each round would wait for up to five minutes.
             writer.Configuration += $$"""
                 alerting {
                   rule_files   = ["{{fleet.Folder}}/rules.yaml"]
                   problems_for = "5s"
                   receiver {
-                    name = "ops"
-                    type = "webhook"
-                    url  = "{{_receiver.Url}}"
+                    name           = "ops"
+                    type           = "webhook"
+                    url            = "{{_receiver.Url}}"
+                    group_interval = "5s"
                   }
                 }
 
@@ -173,8 +175,8 @@ public sealed class MembershipChaosTests(ITestOutputHelper output) : IDisposable
         {
             var listed = JsonNode.Parse((await fleet.Writers[0].GetAsync("/api/v1/alerts")).Text)!["alerts"]!.AsArray();
             var firing = listed.Where(alert => $"{alert!["state"]}" == "firing").Select(DescribeLabels);
-            return string.Join('\n', ListUnresolved().Except(firing));
-        }, forgotten => forgotten.Length == 0);
+            return (Forgotten: string.Join('\n', ListUnresolved().Except(firing)), Listed: listed.ToJsonString());
+        }, seen => seen.Forgotten.Length == 0);
 
         await fleet.Lines.ArrivedAsync();
         foreach (var sink in fleet.Sinks)
