@@ -28,9 +28,7 @@ internal static class CrowdScenario
         var hosts = Enumerable.Range(0, count).Select(number => new LightHost(number, token)).ToList();
         var writer = fleet.Writers[0];
         var emptyMebibytes = writer.Cost.Mebibytes;
-        Console.WriteLine($"The writer without hosts: {emptyMebibytes} MB.");
-        Console.WriteLine("| phase | seconds | writer, cores | RSS | peak RSS | reports/s | fragments/s | pushes/s |");
-        Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|");
+        PrintHead(emptyMebibytes);
         try
         {
             var joining = await MeasureAsync("joining", () => Parallel.ForEachAsync(
@@ -39,15 +37,10 @@ internal static class CrowdScenario
             string? checkFailure = null;
             if (setup.FindOption("--no-check") is null)
                 await MeasureAsync("cluster check", async () => checkFailure = await CheckAsync(fleet, count));
-            await MeasureAsync("first lines", () => OfferAsync(duration / 2));
+            await MeasureAsync("first lines", () => OfferAsync(2 * every)); // a host keeps its second call
             latencies.Take();
             var delivering = await MeasureAsync("lines", () => OfferAsync(duration));
-            var reportSeconds = reporting.CpuSeconds / reporting.Reports;
-            var offerSeconds = (delivering.CpuSeconds - delivering.Reports * reportSeconds) / delivering.Fragments;
-            Console.WriteLine($"The writer's CPU ms: {1000 * joining.CpuSeconds / count:F2} for an enrolment, "
-                + $"{1000 * reportSeconds:F3} for a report, {1000 * offerSeconds:F3} for an offer. Its KB for a host: "
-                + $"{1024 * (reporting.Mebibytes - emptyMebibytes) / count} when connected, "
-                + $"{1024 * (delivering.Mebibytes - emptyMebibytes) / count} when delivering.");
+            PrintUnitCosts(count, emptyMebibytes, joining, reporting, delivering);
             var (median, high) = latencies.Take();
             Console.WriteLine($"Latency from the fragment's making: median {median} ms, 99 % {high} ms.");
             if (count >= AskedMax) await Task.WhenAll(OfferAsync(duration), TimeStatusAsync(setup, fleet));
@@ -82,6 +75,23 @@ internal static class CrowdScenario
             return new Phase(
                 cost.CpuSeconds - cpu, cost.Mebibytes, now.Reports - before.Reports, now.Fragments - before.Fragments);
         }
+    }
+
+    private static void PrintHead(long emptyMebibytes)
+    {
+        Console.WriteLine($"The writer without hosts: {emptyMebibytes} MB.");
+        Console.WriteLine("| phase | seconds | writer, cores | RSS | peak RSS | reports/s | fragments/s | pushes/s |");
+        Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|");
+    }
+
+    private static void PrintUnitCosts(int count, long emptyMebibytes, Phase joining, Phase reporting, Phase delivering)
+    {
+        var reportSeconds = reporting.CpuSeconds / reporting.Reports;
+        var offerSeconds = (delivering.CpuSeconds - delivering.Reports * reportSeconds) / delivering.Fragments;
+        Console.WriteLine($"The writer's CPU ms: {1000 * joining.CpuSeconds / count:F2} for an enrolment, "
+            + $"{1000 * reportSeconds:F3} for a report, {1000 * offerSeconds:F3} for an offer. Its KB for a host: "
+            + $"{1024 * (reporting.Mebibytes - emptyMebibytes) / count} when connected, "
+            + $"{1024 * (delivering.Mebibytes - emptyMebibytes) / count} when delivering.");
     }
 
     /// <returns>Null if all hosts have passed.</returns>

@@ -6,8 +6,10 @@ using Google.Protobuf;
 using Grpc.Core;
 using Weir.Bench.Throughput;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Hosts;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery.Ledger;
@@ -26,6 +28,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     private readonly SemaphoreSlim _sending = new(1);
     private Func<NodeMessage, Task> _answerAsync = _ => Task.CompletedTask;
     private WriterChannel? _channel;
+    private LaneCall? _call;
     private FleetDirectory _directory = new();
     private Task _linked = Task.CompletedTask;
 
@@ -46,6 +49,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
         using var issued = X509CertificateLoader.LoadCertificate((await EnrolAsync(key)).Span);
         var own = SslStreamCertificateContext.Create(issued.CopyWithPrivateKey(key), null, offline: true);
         _channel = new WriterChannel(token.Addresses[0], Trust.Of(token), own);
+        _call = new LaneCall(OpenCall, new WriterAddresses(TimeProvider.System, Random.Shared), TimeProvider.System);
         var link = new Links.LinksClient(_channel.Grpc).Attend(cancellationToken: _stop.Token);
         await link.RequestStream.WriteAsync(new LinkMessage { Hello = new Hello { Protocol = OfferLimits.Protocol } });
         while (_directory.Endpoints.Count == 0) await ListenAsync(link.ResponseStream);
@@ -85,6 +89,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     {
         await _stop.CancelAsync();
         await _linked.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _call?.Close();
         _channel?.Dispose();
         _stop.Dispose();
         _sending.Dispose();
@@ -169,23 +174,29 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     private async Task<bool> TryDeliverAsync(LightFragment fragment)
     {
         var endpoint = _directory.Endpoints[0];
-        using var call = new Offers.OffersClient(_channel!.Grpc).Offer();
-        await call.RequestStream.WriteAsync(new HostMessage
+        var proposal = new Proposal
         {
-            Proposal = new Proposal
-            {
-                Protocol = OfferLimits.Protocol, Destination = endpoint.Destination, Endpoint = endpoint.Name,
-                Fragments = { fragment.Proposed },
-            },
-        });
-        await foreach (var said in call.ResponseStream.ReadAllAsync())
+            Protocol = OfferLimits.Protocol, Destination = endpoint.Destination, Endpoint = endpoint.Name,
+            Fragments = { fragment.Proposed }, KeepsCall = _call!.IsBusy,
+        };
+        var call = _call.Open(token.Addresses[0], _stop.Token);
+        await call.SendAsync(new HostMessage { Proposal = proposal });
+        var said = await call.ReceiveAsync();
+        while (said.Outcome is null)
         {
-            if (said.Outcome is { } outcome) return outcome.Finished.Count > 0;
-            if (said.Demands) await call.RequestStream.WriteAsync(new HostMessage { Chunk = fragment.Body });
-            else if (said.Heartbeat) await call.RequestStream.WriteAsync(new HostMessage { IsAlive = true });
+            if (said.Demands) await call.SendAsync(new HostMessage { Chunk = fragment.Body });
+            else if (said.Heartbeat) await call.SendAsync(new HostMessage { IsAlive = true });
             else if (!said.Waits) throw new InvalidDataException($"the writer answers {_name} with {said}");
+            said = await call.ReceiveAsync();
         }
 
-        throw new InvalidDataException($"the writer has ended an offer of {_name} without an outcome");
+        _call.Finish(proposal, said);
+        return said.Outcome.Finished.Count > 0;
+    }
+
+    private GrpcCall<HostMessage, WriterMessage> OpenCall(string address)
+    {
+        var call = new Offers.OffersClient(_channel!.Grpc).Offer();
+        return new(call.RequestStream, call.ResponseStream, call);
     }
 }

@@ -24,9 +24,9 @@ internal static class OfferLimits
     /// <summary>A call ends when the other side makes no progress for this long.</summary>
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(8);
 
-    /// <summary>A lane reuses its gRPC call if its next offer follows within this time. The writer waits twice as
-    /// long.</summary>
-    public static readonly TimeSpan KeptCallIdleMax = TurnMax / 2;
+    /// <summary>How long a writer keeps a call open for a lane's next offer. A host reuses the call for half as long,
+    /// which covers a lane that offers every 15 s. Writers before 0.12.0 wait for <see cref="TurnMax"/>.</summary>
+    public static readonly TimeSpan KeptCallIdleMax = TimeSpan.FromSeconds(32);
 
     /// <summary>The maximum bytes of lines in an offer, unless it is a single fragment. This is the default size of a
     /// push.</summary>

@@ -36,9 +36,13 @@ internal sealed class TimedCall<TSent, TReceived> : IDisposable
     }
 
     /// <exception cref="CallException">The call has ended.</exception>
-    public async ValueTask<TReceived> ReceiveAsync()
+    public ValueTask<TReceived> ReceiveAsync() => ReceiveAsync(_turnMax);
+
+    /// <param name="within">Replaces the usual limit on the other side's turn.</param>
+    /// <exception cref="CallException">The call has ended.</exception>
+    public async ValueTask<TReceived> ReceiveAsync(TimeSpan within)
     {
-        _late.CancelAfter(_turnMax);
+        _late.CancelAfter(within);
         try
         {
             var message = await _call.ReceiveAsync(_late.Token);
@@ -48,7 +52,7 @@ internal sealed class TimedCall<TSent, TReceived> : IDisposable
         catch (OperationCanceledException) when (!_cancel.IsCancellationRequested)
         {
             _call.NoteTimeout();
-            throw new CallException($"the peer has sent nothing for {_turnMax.TotalSeconds:0} s");
+            throw new CallException($"the peer has sent nothing for {within.TotalSeconds:0} s");
         }
     }
 

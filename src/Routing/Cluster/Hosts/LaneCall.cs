@@ -1,31 +1,40 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>A lane's call to a writer. A busy lane reuses the call for successive offers, because opening and closing a
-/// call costs both sides more than a small offer does.</summary>
-internal sealed class LaneCall(IWriterCalls calls, TimeProvider time)
+/// <summary>A lane's call to a writer. A lane whose offers follow each other closely reuses the call, because opening
+/// and closing a call costs both sides more than a small offer does.</summary>
+/// <param name="open">Opens a call to an address.</param>
+internal sealed class LaneCall(
+    Func<string, ICall<HostMessage, WriterMessage>> open, WriterAddresses addresses, TimeProvider time)
 {
     private TimedCall<HostMessage, WriterMessage>? _call;
     private string _address = "";
-    private long? _finishedAt;
+    private Deadline? _reusable; // null unless the last offer has got its outcome
+    private long _failuresAtOpen;
 
     /// <summary>Whether the last offer got its outcome so recently that the call is worth keeping.</summary>
-    public bool IsBusy => _finishedAt is { } at && time.GetElapsedTime(at) < OfferLimits.KeptCallIdleMax;
+    public bool IsBusy => _reusable?.Left > TimeSpan.Zero;
 
     /// <returns>The reused call, or a new one.</returns>
     public TimedCall<HostMessage, WriterMessage> Open(string address, CancellationToken cancel)
     {
-        if (!IsBusy || address != _address) Close();
+        // After any failure, the kept call may be on a dead connection that new calls no longer use.
+        var failures = addresses.FailureCount;
+        if (!IsBusy || address != _address || failures != _failuresAtOpen) Close();
         _address = address;
-        return _call ??= new(calls.Offer(address), OfferLimits.TurnMax, time, cancel);
+        _failuresAtOpen = failures;
+        return _call ??= new(open(address), OfferLimits.TurnMax, time, cancel);
     }
 
     /// <param name="last">The writer's last message of the offer.</param>
     public void Finish(Proposal proposal, WriterMessage last)
     {
-        _finishedAt = last.Outcome is null ? null : time.GetTimestamp();
+        // Use only half of the writer's wait, so that a proposal does not cross the end of the call.
+        var writerWait = last.KeepsCallMs > 0 ? TimeSpan.FromMilliseconds(last.KeepsCallMs) : OfferLimits.TurnMax;
+        _reusable = last.Outcome is null ? null : new Deadline(time, writerWait / 2);
         if (last.Outcome is null || last.IsRelayed || !proposal.KeepsCall) Close();
     }
 

@@ -57,7 +57,7 @@ internal sealed class OfferForwarder : LaneRunner
         _random = random;
         _time = context.Time;
         _book = new OutcomeBook(lane, context);
-        _call = new LaneCall(route.Calls, context.Time);
+        _call = new LaneCall(route.Calls.Offer, route.Addresses, context.Time);
         _offer = new LaneOffer(lane, InFlight, route, context.Time);
     }
 

@@ -21,9 +21,13 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     private string[] _known = [];
     private string? _working;
     private string? _lastGood;
+    private long _failureCount;
 
     /// <summary>Raised outside the lock when an address has failed.</summary>
     public event Action<string>? Failed;
+
+    /// <summary>How often any address has failed since the start.</summary>
+    public long FailureCount => Interlocked.Read(ref _failureCount);
 
     public void Replace(IEnumerable<string> addresses)
     {
@@ -82,6 +86,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
 
     public void NoteFailure(string address)
     {
+        Interlocked.Increment(ref _failureCount);
         lock (_gate)
         {
             // Failures while the address is already avoided do not count, so lanes that fail together count once.

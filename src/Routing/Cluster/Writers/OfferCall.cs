@@ -78,7 +78,7 @@ internal sealed class OfferCall(
     {
         try
         {
-            return await call.ReceiveAsync();
+            return await call.ReceiveAsync(OfferLimits.KeptCallIdleMax);
         }
         catch (CallException)
         {
@@ -311,6 +311,7 @@ internal sealed class OfferCall(
         message.Incarnation = _context.Incarnation;
         message.KnowsSideLanes = true;
         message.ReportsProgress = true;
+        if (message.Outcome is not null) message.KeepsCallMs = (int)OfferLimits.KeptCallIdleMax.TotalMilliseconds;
         if (_endpoint is not null) message.PushTimeoutMs = (long)GetPushTimeout(_endpoint).TotalMilliseconds;
         if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)
             message.Trouble = HostTexts.Of(trouble, _context.Time.GetUtcNow());

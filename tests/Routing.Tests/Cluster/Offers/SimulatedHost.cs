@@ -36,6 +36,8 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
 
     public RecordingLog Log { get; } = new();
 
+    public WriterAddresses Addresses => _route.Addresses;
+
     /// <summary>Shorter lines are filled up with blanks.</summary>
     public int LineBytesMin { get; set; }
 
