@@ -53,7 +53,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     /// <returns>Null if the fleet is too large to ask.</returns>
     private async Task<RecentLines?> AskAsync()
     {
-        if (cluster.Members.All.Count > AskedMax) return null;
+        if (cluster.Members.Count > AskedMax) return null;
         // Go back far enough to include the oldest backlog.
         var oldest = new ClusterView(cluster.Members.All, cluster.Pauses).Lanes
             .Select(lane => TimeSpan.FromSeconds(lane.LagSeconds)).Append(RecentMin).Max();

@@ -62,6 +62,10 @@ internal interface IHostInventory
     /// <summary>The hosts and writers that have reported at some time, and are not retired.</summary>
     IEnumerable<InventoryHost> ListNodes();
 
+    /// <summary>Like <see cref="ListNodes"/>, but may leave out the hosts with these ids. In a large fleet, that saves
+    /// looking up thousands of hosts that the caller knows to be alive.</summary>
+    IEnumerable<InventoryHost> ListNodesExcept(IReadOnlySet<string> hosts) => ListNodes();
+
     IEnumerable<LostWatcher> ListLostWatchers() => [];
 
     bool IsRetired(string id);

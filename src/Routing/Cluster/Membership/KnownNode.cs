@@ -18,14 +18,14 @@ internal sealed class KnownNode(
     public NodeState State { get; private set; } = state;
 
     /// <summary>The destinations for which the node has endpoints, in ordinal order.</summary>
-    public string[] Defined { get; } =
+    public string[] Defined => field ??=
     [
-        .. state.Destinations.Where(one => one.Endpoints.Count > 0).Select(one => one.Id)
+        .. State.Destinations.Where(one => one.Endpoints.Count > 0).Select(one => one.Id)
             .Order(StringComparer.Ordinal),
     ];
 
     /// <summary>The lanes for which agents should stop sending; usually none.</summary>
-    public LaneState[] HoldingBack { get; } = [.. state.Lanes.Where(lane => lane.HoldsBack)];
+    public LaneState[] HoldingBack => field ??= [.. State.Lanes.Where(lane => lane.HoldsBack)];
 
     public int Bytes => bytes;
 

@@ -43,10 +43,21 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     {
         get
         {
-            lock (_gate)
-            {
-                return [.. _known.Values.Select(Describe).OrderBy(member => member.Id, StringComparer.Ordinal)];
-            }
+            Member[] all;
+            lock (_gate) all = [.. _known.Values.Select(Describe)];
+
+            // Sort outside the lock, so that the reports of hosts do not wait for it.
+            Array.Sort(Array.ConvertAll(all, member => member.Id), all, StringComparer.Ordinal);
+            return all;
+        }
+    }
+
+    /// <summary>The number of nodes in <see cref="All"/>.</summary>
+    internal int Count
+    {
+        get
+        {
+            lock (_gate) return _known.Count;
         }
     }
 

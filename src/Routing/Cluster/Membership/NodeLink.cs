@@ -78,38 +78,60 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
     {
         while (wire is not null)
         {
-            var bytes = await wire.ReceiveAsync(cancel);
-            if (Read(bytes) is not { } message) continue;
-            if (message.From != self.Id) handle(message, bytes.Length);
-            else if (message.RunId != _runId && message.BodyCase == NodeMessage.BodyOneofCase.State)
+            if (wire is IParsedMessages parsed)
             {
-                Volatile.Write(ref _twinHeardAt, time.GetTimestamp());
-                _events.NodeIdTaken(self.Id);
+                var message = await parsed.ReceiveParsedAsync(cancel);
+                var size = message.CalculateSize();
+                if (CheckSize(size) && CheckSender(message)) Take(message, size, handle);
             }
+            else
+            {
+                var bytes = await wire.ReceiveAsync(cancel);
+                if (Read(bytes) is { } message) Take(message, bytes.Length, handle);
+            }
+        }
+    }
+
+    private void Take(NodeMessage message, int size, Action<NodeMessage, int> handle)
+    {
+        if (message.From != self.Id) handle(message, size);
+        else if (message.RunId != _runId && message.BodyCase == NodeMessage.BodyOneofCase.State)
+        {
+            Volatile.Write(ref _twinHeardAt, time.GetTimestamp());
+            _events.NodeIdTaken(self.Id);
         }
     }
 
     /// <returns>Null if the message is too large or malformed. It is then counted as skipped.</returns>
     private NodeMessage? Read(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Length > MembershipLimits.MessageBytesMax)
-        {
-            _events.NodeMessageSkipped("too_large", $"{bytes.Length} bytes");
-            return null;
-        }
-
+        if (!CheckSize(bytes.Length)) return null;
         try
         {
             var message = NodeMessage.Parser.ParseFrom(bytes.Span);
-            if (IsId(message.From) && message.StartedAtMs >= 0 && message.StartedAtMs <= StartedAtMax) return message;
-            _events.NodeMessageSkipped("malformed", "missing sender or start time");
+            return CheckSender(message) ? message : null;
         }
         catch (InvalidProtocolBufferException malformed)
         {
             _events.NodeMessageSkipped("malformed", malformed.Message);
+            return null;
         }
+    }
 
-        return null;
+    /// <returns>False if a message of this size is too large. It is then counted as skipped.</returns>
+    private bool CheckSize(int bytes)
+    {
+        if (bytes <= MembershipLimits.MessageBytesMax) return true;
+        _events.NodeMessageSkipped("too_large", $"{bytes} bytes");
+        return false;
+    }
+
+    /// <returns>False if the sender's id or start time is invalid. The message is then counted as skipped.</returns>
+    private bool CheckSender(NodeMessage message)
+    {
+        if (IsId(message.From) && message.StartedAtMs >= 0 && message.StartedAtMs <= StartedAtMax) return true;
+        _events.NodeMessageSkipped("malformed", "missing sender or start time");
+        return false;
     }
 
     private static bool IsId(string id)

@@ -19,7 +19,10 @@ internal sealed class Roster
     {
         Heard = heard;
         _inventory = inventory;
-        _recorded = (inventory?.ListNodes() ?? []).DistinctBy(node => node.Id).ToDictionary(node => node.Id);
+        // The state of a running host says more than its record.
+        var running = heard.Where(member => member.IsLive).Select(member => member.Id).ToHashSet();
+        _recorded = (inventory?.ListNodesExcept(running) ?? []).DistinctBy(node => node.Id)
+            .ToDictionary(node => node.Id);
         _now = now;
         Gaps = inventory?.IsLoaded == false ? ["this writer is starting, and does not know its hosts yet"] : [];
     }

@@ -72,8 +72,7 @@ internal sealed class HostInventory : IHostInventory
     public bool IsLoaded => Volatile.Read(ref _readyAt) != 0;
 
     /// <summary>The hosts that have reported at some time and are not retired.</summary>
-    public IEnumerable<InventoryHost> Current => _current.Keys.Select(id => _decisions.Find($"host/{id}"))
-        .OfType<ClusterDecision>().Select(Describe).Where(host => host.Status != HostStatus.Retired);
+    public IEnumerable<InventoryHost> Current => DescribeHosts(_current.Keys);
 
     /// <summary>All enrolments and revocations that have not expired.</summary>
     public IEnumerable<ClusterDecision> Records =>
@@ -106,6 +105,9 @@ internal sealed class HostInventory : IHostInventory
     }
 
     public IEnumerable<InventoryHost> ListNodes() => Current.Concat(_writers.Keys.Select(DescribeWriter));
+
+    public IEnumerable<InventoryHost> ListNodesExcept(IReadOnlySet<string> hosts) =>
+        DescribeHosts(_current.Keys.Where(id => !hosts.Contains(id))).Concat(_writers.Keys.Select(DescribeWriter));
 
     public IEnumerable<LostWatcher> ListLostWatchers() => Watchers.ListLost(Describe);
 
@@ -396,6 +398,10 @@ internal sealed class HostInventory : IHostInventory
         if (record.Status != HostStatus.Alive || !HasHeardAll) return null;
         return _expectedWriters.FirstOrDefault(writer => _members?.Find(writer.Key) is null).Value;
     }
+
+    private IEnumerable<InventoryHost> DescribeHosts(IEnumerable<string> ids) =>
+        ids.Select(id => _decisions.Find($"host/{id}")).OfType<ClusterDecision>().Select(Describe)
+            .Where(host => host.Status != HostStatus.Retired);
 
     private InventoryHost DescribeWriter(string id)
     {

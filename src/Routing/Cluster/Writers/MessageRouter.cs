@@ -10,7 +10,7 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>Routes the messages of nodes on a writer. A host's state goes to all writers; a request goes to its node,
 /// through at most one other writer. Hosts may only report and answer.</summary>
 internal sealed class MessageRouter(string self, Directories directories, RefusalEvents refusals, TimeProvider time)
-    : INodeMessages
+    : INodeMessages, IParsedMessages
 {
     private const int InboxMax = 1024;
 
@@ -33,7 +33,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     private readonly StateNews _news = new(time);
     private readonly HashSet<Link> _hosts = [];
     private readonly HashSet<Link> _writers = [];
-    private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
+    private readonly Channel<NodeMessage> _inbox = Channel.CreateBounded<NodeMessage>(InboxMax);
     private ByteString? _ownState;
     private int _toldOf; // the number of hosts when the directory was last sent to all
 
@@ -59,7 +59,10 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         return true;
     }
 
-    public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
+    public ValueTask<NodeMessage> ReceiveParsedAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
+
+    public async ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) =>
+        (await ReceiveParsedAsync(cancel)).ToByteArray();
 
     /// <summary>Serves a link until it ends.</summary>
     /// <param name="peer">The peer's identity from its certificate.</param>
@@ -92,7 +95,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
             }
 
             foreach (var loss in losses)
-                if (Deliver(link, loss) is { } bytes) await HandOnAsync(bytes);
+                if (TryDeliver(link, loss)) await HandOnAsync(loss);
             if (peer.IsWriter && losses.Count > 0) Prompt(peer.Id);
         }
     }
@@ -183,7 +186,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
                 if (_routes.LinkOf(envelope.To) is { } next && next.Peer.IsWriter != link.Peer.IsWriter)
                     next.TryPost(envelope.To, envelope.Message);
         }
-        else if (Deliver(link, message) is { } bytes) await HandOnAsync(bytes);
+        else if (TryDeliver(link, message)) await HandOnAsync(message);
 
         // End the call after a host's final goodbye. The host waits for that, because a reset could lose the goodbye.
         if (message.Goodbye is { HasBacklogBytes: true } && !link.Peer.IsWriter)
@@ -191,10 +194,10 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     }
 
     /// <summary>Queues a message for this writer, and waits while its inbox is full.</summary>
-    private async ValueTask HandOnAsync(ByteString message)
+    private async ValueTask HandOnAsync(NodeMessage message)
     {
         while (await _inbox.Writer.WaitToWriteAsync())
-            if (_inbox.Writer.TryWrite(message.Memory)) return;
+            if (_inbox.Writer.TryWrite(message)) return;
     }
 
     /// <returns>Null if the message is malformed, or the sender is not allowed to send it.</returns>
@@ -217,10 +220,10 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     }
 
     /// <summary>Updates the routes, and forwards the message to the nodes that it concerns.</summary>
-    /// <returns>The message for this writer; null when it is outdated.</returns>
-    private ByteString? Deliver(Link link, NodeMessage message)
+    /// <returns>False if the message is outdated, and so is not for this writer either.</returns>
+    private bool TryDeliver(Link link, NodeMessage message)
     {
-        var bytes = message.ToByteString();
+        var isPresence = message is not { State: null, Goodbye: null };
         lock (_gate)
         {
             // When one of two hosts with the same id departs, prompt the other to report, or it would count as gone
@@ -231,16 +234,16 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
             var arrival = message.State is not null ? _routes.Take(link, message)
                 : message.Goodbye is null || _routes.TryRemove(link, message) || message.Goodbye.HasBacklogBytes
                     ? NodeRoutes.Arrival.Known : NodeRoutes.Arrival.Stale;
-            if (arrival == NodeRoutes.Arrival.Stale) return null;
+            if (arrival == NodeRoutes.Arrival.Stale) return false;
             if (arrival == NodeRoutes.Arrival.Twin)
                 foreach (var twin in _hosts.Where(host => host.Peer.Id == message.From)) Notify(twin, Refusals.Twin);
-            if (link.Peer.IsWriter && IsForHosts(message)) PostToHosts(bytes);
-            if (!link.Peer.IsWriter && message is not { State: null, Goodbye: null }) PostToWriters(bytes);
+            if (link.Peer.IsWriter && IsForHosts(message)) PostToHosts(message.ToByteString());
+            if (!link.Peer.IsWriter && isPresence && _writers.Count > 0) PostToWriters(message.ToByteString());
         }
 
-        if (link.Peer.IsWriter && message.From == link.Peer.Id && message is not { State: null, Goodbye: null })
+        if (link.Peer.IsWriter && message.From == link.Peer.Id && isPresence)
             directories.Known.NoteWriter(message.From, message.State);
-        return bytes;
+        return true;
     }
 
     /// <summary>Throttles a host that reports too often.</summary>
