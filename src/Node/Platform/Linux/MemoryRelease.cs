@@ -94,7 +94,7 @@ internal class MemoryRelease(TimeProvider time)
         ReleasePages();
     }
 
-    protected virtual void ReleasePages() => ProgramPages.Release();
+    protected virtual void ReleasePages() => ProgramPages.ReleaseWithAssemblies();
 
     /// <summary>Completes at the next garbage collection, which shows that work has resumed. No timer runs until
     /// then.</summary>

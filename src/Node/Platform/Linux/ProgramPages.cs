@@ -17,7 +17,10 @@ internal static class ProgramPages
     /// <summary>Finds the read-only mappings of the binary and its libraries that are unchanged from the files on
     /// disk.</summary>
     /// <param name="maps">Lines of <c>/proc/PID/smaps</c>.</param>
-    internal static List<(nuint Start, nuint Length)> Find(IEnumerable<string> maps, string program)
+    /// <param name="assemblies">The paths of the managed assemblies that are loaded for good, whose mappings count
+    /// too.</param>
+    internal static List<(nuint Start, nuint Length)> Find(
+        IEnumerable<string> maps, string program, HashSet<string>? assemblies = null)
     {
         List<(nuint Start, nuint Length)> found = [], pending = [];
         string[] mapping = [""];
@@ -30,6 +33,11 @@ internal static class ProgramPages
             {
                 if (fields[^1] != mapping[^1]) pending.Clear();
                 mapping = fields;
+            }
+            else if (assemblies?.Contains(mapping[^1]) == true)
+            {
+                var isReadOnly = !mapping[1].Contains('w', StringComparison.Ordinal);
+                if (isReadOnly && fields is ["Anonymous:", "0", ..]) found.Add(ParseRange(mapping[0]));
             }
             else if (fields is ["Anonymous:", var changed, ..] && IsPermanent(mapping[^1], program))
             {
@@ -46,11 +54,28 @@ internal static class ProgramPages
         return found;
     }
 
-    public static void Release()
+    /// <summary>Releases the pages of the binary and of its native libraries.</summary>
+    public static void Release() => Release(assemblies: null);
+
+    /// <summary>Also releases the pages of the managed assemblies, which the writer's build has. Too many of them are
+    /// needed again during the start.</summary>
+    public static void ReleaseWithAssemblies() => Release(ListAssemblies());
+
+    private static void Release(HashSet<string>? assemblies)
     {
-        foreach (var (start, length) in Find(File.ReadLines("/proc/self/smaps"), Environment.ProcessPath ?? ""))
+        var maps = File.ReadLines("/proc/self/smaps");
+        foreach (var (start, length) in Find(maps, Environment.ProcessPath ?? "", assemblies))
             _ = LibC.Advise(start, length, DontNeed); // a failure is harmless
     }
+
+#if NATIVE
+    private static HashSet<string> ListAssemblies() => [];
+#else
+    // The runtime lists an assembly only after it has mapped and relocated it, and never unloads the default context.
+    private static HashSet<string> ListAssemblies() =>
+        [.. System.Runtime.Loader.AssemblyLoadContext.Default.Assemblies.Select(assembly => assembly.Location)
+            .Where(path => path.Length > 0)];
+#endif
 
     private static bool IsPermanent(string file, string program) => file == program
         || Array.Exists(Libraries, name => Path.GetFileName(file).StartsWith(name, StringComparison.Ordinal));

@@ -35,4 +35,26 @@ public sealed class ProgramPagesTests
 
         Assert.Equal([(0x400000, 0x100000), (0x500000, 0x1000000), (0x70002000, 0x1000)], found);
     }
+
+    [Fact]
+    public void Unchanged_parts_of_an_assembly_are_found_once_it_is_loaded()
+    {
+        const string maps = """
+            70000000-70001000 r--s 00000000 fe:00 11                 /usr/lib/weir-writer/Akka.dll
+            Anonymous:             0 kB
+            70001000-70002000 r--p 00000000 fe:00 11                 /usr/lib/weir-writer/Akka.dll
+            Anonymous:             4 kB
+            70002000-70004000 r-xp 00001000 fe:00 11                 /usr/lib/weir-writer/Akka.dll
+            Anonymous:             0 kB
+            70004000-70005000 rw-p 00003000 fe:00 11                 /usr/lib/weir-writer/Akka.dll
+            Anonymous:             0 kB
+            70005000-70006000 r-xp 00001000 fe:00 12                 /usr/lib/weir-writer/Npgsql.dll
+            Anonymous:             0 kB
+            """;
+
+        var found = ProgramPages.Find(
+            maps.Split('\n'), "/usr/lib/weir-writer/weir", assemblies: ["/usr/lib/weir-writer/Akka.dll"]);
+
+        Assert.Equal([(0x70000000, 0x1000), (0x70002000, 0x2000)], found);
+    }
 }
