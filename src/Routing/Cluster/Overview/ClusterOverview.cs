@@ -106,6 +106,7 @@ public sealed record ClusterOverview(
     {
         var isAllSent = waiting.Bytes == 0 && facts.Shards.All(one => one.Ready + one.Unacknowledged == 0);
         var hasUnverified = notes.Exists(note => DoubtCodes.Contains(note.Code));
+        if (facts.Ledger is { IsPartial: true }) return "No problem is known, but not all nodes have answered.";
         return facts.Lines?.Describe(isAllSent, hasUnverified) ?? "No problem is known.";
     }
 

@@ -20,7 +20,8 @@ internal static class FleetFaults
         Meaning = "An enrolled host stopped reporting without a normal stop.",
         Cause = NodeFaults.Unheard + Remainder
             + "[[{is_lower_bound:if}; no writer saw it go, so it may have run for longer and left more data]]",
-        Remedy = "[[{address:unless}start Weir on the host, which then sends its backlog]]" + NodeFaults.ReachWriter
+        Remedy = "[[{address:unless}start Weir on the host or restore its network, and it sends its backlog]]"
+            + NodeFaults.ReachWriter
             + "; if the host is gone for good, `weir cluster forget {id}` acknowledges the loss",
         Runbook = "WeirHostMissing",
     };

@@ -123,6 +123,10 @@ public sealed class ClusterOverviewTests
         Assert.Equal("No problem is known.", Of(NodeNamed("a")).Sentence);
 
     [Fact]
+    public void A_node_that_has_not_answered_qualifies_the_sentence() =>
+        Assert.NotEqual(Of(NodeNamed("a")).Sentence, Of(Lines() with { IsPartial = true }, NodeNamed("a")).Sentence);
+
+    [Fact]
     public void The_worst_kind_makes_the_sentence_and_the_others_are_counted()
     {
         var node = NodeNamed("a");
