@@ -166,6 +166,30 @@ public sealed class SampleAnswerTests
         Assert.Equal((sent, letters), (Sent, Letters));
     }
 
+    [Theory]
+    [InlineData(0, 0, "")]
+    [InlineData(2, 2, "")]
+    [InlineData(2, 1, "partly_stored 3")]
+    public void An_exemplar_without_a_sample_is_not_expected_among_the_written_samples(
+        int samples, int written, string letters)
+    {
+        var endpoint = new SampleEndpoint { Gateway = _ => ScriptedPushClient.Status(204) with { Written = written } };
+        var series = _fixture.Labels.Of([new Label(SeriesLabels.Name, "m")]);
+
+        _fixture.Run(DeliveryFixture.Settings(DeliveryFixture.Endpoint(endpoint)), async () =>
+        {
+            using var inlet = _fixture.Delivery.SamplesReceiverOf(Id).Open();
+            var batch = new SampleBatch();
+            batch.Add(series, 1000, 0).IsExemplar = true;
+            batch.Attach([0x1a, 2, 0x18, 7], isHistogram: false);
+            for (var i = 0; i < samples; i++) batch.Add(series, 2000 + i, 1);
+            await inlet.SendAsync(batch, default);
+            await _fixture.DeliveredAsync();
+        }, Id);
+
+        Assert.Equal(letters, Letters);
+    }
+
     [Fact]
     public void A_push_that_is_sent_again_says_how_often_it_was_tried()
     {

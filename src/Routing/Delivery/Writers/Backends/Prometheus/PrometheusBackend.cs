@@ -1,3 +1,6 @@
+using System.Buffers;
+using Weir.Protocol.Prometheus;
+using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
@@ -40,7 +43,9 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
     {
         _memory.MayHaveFailedSomeSeries |=
             AnswerTable.MayBeCausedByData(answer) && Decide(answer).Verdict == Verdict.Failed;
-        return RemoteWriteAnswers.Check(answer, body.Facts.Entries);
+        // An exemplar without a sample is an entry too, but the endpoint does not count it as a written sample.
+        var samples = answer.Written < body.Facts.Entries ? CountSamples(body) : body.Facts.Entries;
+        return RemoteWriteAnswers.Check(answer, samples);
     }
 
     public Decision Decide(in PushAnswer answer) => RemoteWriteAnswers.Decide(answer, lane.Endpoint.RetryOnRateLimit);
@@ -94,5 +99,16 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
     {
         _memory.MayHaveFailedSomeSeries = false;
         return result.Rejected.Count > 0 ? LetterCommitTime : TimeSpan.Zero;
+    }
+
+    /// <summary>Decompresses a body and counts its samples and histograms.</summary>
+    /// <returns>The number of entries if the body is malformed.</returns>
+    private static int CountSamples(PushBody body)
+    {
+        var block = new ArrayBufferWriter<byte>();
+        foreach (var piece in body.Pieces) block.Write(piece.Span);
+        var request = new byte[body.Facts.UncompressedLength];
+        if (!SnappyDecoder.TryDecompress(block.WrittenSpan, request, out var length)) return body.Facts.Entries;
+        return WriteRequestSlice.TryCount(request.AsSpan(0, length), out var samples) ? samples : body.Facts.Entries;
     }
 }
