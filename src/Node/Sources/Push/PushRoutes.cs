@@ -15,6 +15,9 @@ internal readonly record struct PushedBatches(
 {
     /// <summary>Whether a part of the push was skipped. Needed only if it has no entries.</summary>
     public bool HasUnknownFields { get; init; }
+
+    /// <inheritdoc cref="ReceivedPush.HasExemplars"/>
+    public bool HasExemplars { get; init; }
 }
 
 /// <summary>The request handling that all push sources share, regardless of format.</summary>
@@ -121,14 +124,14 @@ internal abstract class PushRoutes(
         try
         {
             push = await ReadAsync(context, tenant, form, share);
-            isPosted = push.Share == share && push.Lines > 0 && intake.TryPost(push);
+            isPosted = push.Share == share && !push.IsEmpty && intake.TryPost(push);
         }
         finally
         {
             if (!isPosted) share.Dispose();
         }
 
-        if (isPosted || push.Share != share || push.Lines == 0)
+        if (isPosted || push.Share != share || push.IsEmpty)
         {
             await AnswerAsync(context, push);
             return;
@@ -164,12 +167,13 @@ internal abstract class PushRoutes(
         return new ReceivedPush(digest, pushed.Batches, share, pushed.Count, pushed.Unwanted)
         {
             Refused = pushed.Refused,
+            HasExemplars = pushed.HasExemplars,
         };
     }
 
     private async Task AnswerAsync(HttpContext context, ReceivedPush push)
     {
-        if (push.Lines == 0 || await IsDurableAsync(push, context.RequestAborted))
+        if (push.IsEmpty || await IsDurableAsync(push, context.RequestAborted))
         {
             metrics.Entries.Add(push.Lines);
             metrics.Unwanted.Add(push.Unwanted);

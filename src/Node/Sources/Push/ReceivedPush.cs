@@ -82,6 +82,13 @@ internal sealed class ReceivedPush(
 
     public int Unwanted => unwanted;
 
+    /// <summary>Whether the push has exemplars, which are not counted as samples. Prometheus sends them in series of
+    /// their own, so a push can have nothing else.</summary>
+    public bool HasExemplars { get; init; }
+
+    /// <summary>Whether the push has nothing for the pipeline.</summary>
+    public bool IsEmpty => lines == 0 && !HasExemplars;
+
     /// <summary>The rejected streams, or null if all were accepted.</summary>
     public RefusedStreams? Refused { get; init; }
 

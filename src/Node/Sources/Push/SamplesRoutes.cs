@@ -33,6 +33,7 @@ internal sealed class SamplesRoutes(
         return new PushedBatches(samples.Batches, samples.Samples + samples.Histograms, samples.BytesHeld)
         {
             HasUnknownFields = samples.HasUnknownFields,
+            HasExemplars = samples.Exemplars > 0,
         };
     }
 

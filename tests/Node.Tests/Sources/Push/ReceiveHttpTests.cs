@@ -56,6 +56,20 @@ public sealed class ReceiveHttpTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_request_with_only_an_exemplar_is_forwarded_and_counts_no_sample()
+    {
+        await StartAsync();
+        byte[] label = [0x0a, 6, 0x0a, 1, (byte)'a', 0x12, 1, (byte)'b'];
+        byte[] exemplar = [0x1a, 2, 0x18, 7];
+
+        using var answer = await PostAsync([0x0a, 12, .. label, .. exemplar]);
+
+        Assert.Equal(HttpStatusCode.NoContent, answer.StatusCode);
+        Assert.Equal(["{a=\"b\"} 0+wire 7"], _receiver.Samples);
+        Assert.Equal(0, _host.Metrics.Sum("prometheus_forwarded_samples_total"));
+    }
+
+    [Fact]
     public async Task Version_2_is_refused_unless_it_is_accepted_and_then_answered_with_what_was_written()
     {
         await StartAsync();
