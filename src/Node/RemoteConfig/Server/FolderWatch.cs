@@ -40,6 +40,8 @@ internal sealed class FolderWatch(
     public bool Look()
     {
         if (TryList() is not { } files) return true;
+        // Forget deleted files, so that one that returns with the same text is served again.
+        foreach (var deleted in _seen.Keys.Except(files).ToList()) _seen.Remove(deleted);
         var isWhole = true;
         try
         {
@@ -61,6 +63,7 @@ internal sealed class FolderWatch(
             }
             catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
             {
+                _seen.Remove(file); // the next look tries again, even if the text is the same
                 Refuse(file, unreadable.Message, unreadable.Message);
             }
         }

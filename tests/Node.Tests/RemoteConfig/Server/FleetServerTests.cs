@@ -145,6 +145,34 @@ public sealed class FleetServerTests : IAsyncLifetime
         Assert.Equal("", _fleet.View.Files[0].Mistake);
     }
 
+    [Fact]
+    public void A_deleted_file_is_served_again_when_it_returns_with_the_same_text()
+    {
+        Write("default.alloy", First);
+        File.Delete(Path.Combine(Configurations, "default.alloy"));
+        _watch.Look();
+        Assert.Empty(_fleet.View.Files);
+
+        Write("default.alloy", First);
+
+        Assert.Equal(First, Ask("a", "").Content);
+    }
+
+    [Fact]
+    public void A_file_that_could_not_be_stored_is_served_once_the_storage_works_again()
+    {
+        var versions = Path.Combine(_folder.FullName, "server", "versions");
+        Directory.Delete(versions);
+        Write("default.alloy", First);
+        Assert.NotEmpty(_fleet.View.Files.Single().Mistake);
+
+        Directory.CreateDirectory(versions);
+        _watch.Look();
+
+        Assert.Equal(First, Ask("a", "").Content);
+        Assert.Empty(_fleet.View.Files.Single().Mistake);
+    }
+
     // Alloy uses GET for what changes nothing, with its whole configuration in the URL.
     [Fact]
     public async Task Alloy_is_answered_too()
