@@ -196,6 +196,14 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
             new("dead_letters", letters), new("entries", entries));
     }
 
+    /// <summary>Reports the dead letters that a transaction has evicted, if there are any.</summary>
+    internal void ReportEvictions(SpoolChange change)
+    {
+        if (change.DiscardedLetters == 0) return;
+        DeadLettersDiscarded(change.DiscardedLetters, change.DiscardedEntries,
+            "dead letters reached their size limit: removed the oldest from the tenant with the most");
+    }
+
     public void NoteFailed(string fault)
     {
         // Log this only once, because on such a disk every commit fails as well.

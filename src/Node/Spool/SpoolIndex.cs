@@ -122,11 +122,12 @@ internal sealed class SpoolIndex
 
     /// <summary>Turns a fragment whose bytes are lost into dead letters without bodies: one for each
     /// lane that needed it.</summary>
+    /// <param name="written">What the transaction changed. The new dead letters can evict older ones.</param>
     /// <returns>The number of entries in the fragment; -1 if it had already been removed.</returns>
-    public long SetAside(LostFragment lost, DateTimeOffset at)
+    public long SetAside(LostFragment lost, DateTimeOffset at, out SpoolChange written)
     {
         var entries = -1L;
-        Run(durable: true, change =>
+        written = Run(durable: true, change =>
         {
             entries = -1;
             if (!_rows.TryFind(lost.Id, out var row)) return;
@@ -142,6 +143,7 @@ internal sealed class SpoolIndex
             _rows.SetOwed(row, 0, change);
             _letters.Discard(_letterBytes, change);
             _ledger.Write();
+            _ledger.RecentLosses.Add("", Losses.LettersEvicted, change.DiscardedEntries);
             WriteLosses(Losses.FragmentsDamaged, entries, at);
         });
         return entries;

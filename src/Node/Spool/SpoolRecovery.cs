@@ -228,7 +228,8 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         foreach (var lost in missing)
         {
             var now = time.GetUtcNow();
-            events.FragmentLost(lost, index.SetAside(lost, now), now);
+            events.FragmentLost(lost, index.SetAside(lost, now, out var change), now);
+            events.ReportEvictions(change);
         }
     }
 

@@ -177,10 +177,7 @@ public sealed class SqliteSpool : ISpool
             || transaction.Positions.Count + transaction.Forgotten.Count > 0;
         var change = WriteIndex(transaction, lettersRemoved, durable);
         _parts.Held.Committed();
-        if (change.DiscardedLetters > 0)
-            _events.DeadLettersDiscarded(
-                    change.DiscardedLetters, change.DiscardedEntries,
-                    "dead letters reached their size limit: removed the oldest from the tenant with the most");
+        _events.ReportEvictions(change);
         if (transaction.Fragments.Count > 0) _isDiskFull = false;
         // On a full disk, free all possible space now, without waiting until a whole segment's worth is free.
         var isDue = _parts.Segments.HasIdle() || (durable && _parts.Holes.IsDue);
@@ -292,8 +289,9 @@ public sealed class SqliteSpool : ISpool
             foreach (var fragment in lost)
             {
                 var now = _time.GetUtcNow();
-                var entries = _parts.Index.SetAside(fragment, now);
+                var entries = _parts.Index.SetAside(fragment, now, out var change);
                 if (entries >= 0) _events.FragmentLost(fragment, entries, now);
+                _events.ReportEvictions(change);
             }
         }
     }
