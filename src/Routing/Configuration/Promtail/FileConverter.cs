@@ -114,7 +114,8 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         if (kind == UriHostNameType.IPv4) return host;
         if (kind == UriHostNameType.IPv6) return host[0] == '[' ? host : $"[{host}]";
         diagnostics.Warning(server.Find("http_listen_address")!.Value.Place,
-            $"\"{host}\" is a host name: the listener requires an IP address, and defaults to 127.0.0.1",
+            $"\"{host}\" is a host name, but the listener requires an IP address: it listens on all addresses in "
+            + "Promtail's place, and on 127.0.0.1 with `weir run`",
             "use an IP address, or pass --server.http.listen-addr");
         return "";
     }

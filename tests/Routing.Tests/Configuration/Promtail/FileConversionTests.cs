@@ -327,6 +327,11 @@ public sealed class FileConversionTests
     public void The_address_of_the_server_is_handed_on(string server, string? expected) =>
         Assert.Equal(expected, Converting.File($"{Client}{Job}server: {server}").Result!.ListenAddress);
 
+    [Fact]
+    public void A_host_name_as_the_address_warns_that_all_addresses_may_be_used() => Assert.Contains(
+        "all addresses", Assert.Single(Converting.Problems(Client + Job + "server: {http_listen_address: web-1}")),
+        StringComparison.Ordinal);
+
     [Theory]
     [InlineData("", "url=http://f/ tenant-id=t", "url = \"http://f/\" | tenant_id = \"t\"")]
     [InlineData("client: {tenant_id: own}\n", "url=http://f/ tenant-id=t", "url = \"http://f/\" | tenant_id = \"own\"")]
