@@ -26,6 +26,12 @@ public sealed record CriOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (PartialLineBytesMax < 0) problems.Add("max_partial_line_size", "must not be negative");
+        // Promtail also truncates to 0 bytes, so this is not an error.
+        if (TruncatesPartialLines && PartialLineBytesMax == 0)
+        {
+            problems.Warn("max_partial_line_size_truncate",
+                "empties every joined line, because max_partial_line_size is 0", "set max_partial_line_size");
+        }
     }
 
     public Stage Compile(StageCompiler compiler) => new CriStage(new CriPlan(

@@ -218,6 +218,19 @@ public sealed class ContainerStagesTests
         Assert.Equal("max_partial_line_size", Assert.Single(problems.Items).Name);
     }
 
+    [Theory]
+    [InlineData(true, 0, 1)]
+    [InlineData(true, 1024, 0)]
+    [InlineData(false, 0, 0)]
+    public void Truncation_without_a_size_loads_with_a_warning(bool truncates, int bytesMax, int warnings)
+    {
+        var problems = new OptionProblems();
+
+        new CriOptions { TruncatesPartialLines = truncates, PartialLineBytesMax = bytesMax }.Validate(problems);
+
+        Assert.Equal((0, warnings), (problems.Items.Count, problems.Warnings.Count));
+    }
+
     [Fact]
     public void Warm_stages_allocate_nothing()
     {
