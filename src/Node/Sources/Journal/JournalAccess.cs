@@ -32,8 +32,8 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
     public static string[] GetRoots(string path) => path.Length == 0 ? [Persistent, Runtime] : [path];
 
     /// <summary>Whether journald itself writes there. A copy elsewhere may lack some of its files on purpose.</summary>
-    public static bool IsOfHost(string path) =>
-        path.Length == 0 || Array.Exists(GetRoots(""), root => path.StartsWith(root, StringComparison.Ordinal));
+    public static bool IsOfHost(string path) => path.Length == 0
+        || Array.Exists(GetRoots(""), root => $"{path}/".StartsWith($"{root}/", StringComparison.Ordinal));
 
     /// <summary>Identifies the top folders that exist now. libsystemd watches only those that it found when it opened
     /// the journal.</summary>

@@ -32,6 +32,16 @@ public sealed class JournalAccessTests : IDisposable
         Assert.Equal((canRead, hasProblem ? "journal.machine_unknown" : null), (access.CanRead, access.Fault?.Code));
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("/var/log/journal", true)]
+    [InlineData("/var/log/journal/", true)]
+    [InlineData($"/run/log/journal/{Host}", true)]
+    [InlineData("/var/log/journal.old", false)]
+    [InlineData($"/var/log/journal-copy/{Host}", false)]
+    public void A_folder_beside_the_journal_is_not_the_journal_of_the_host(string path, bool expected) =>
+        Assert.Equal(expected, JournalAccess.IsOfHost(path));
+
     [Fact]
     [Provokes("journal.library_missing")]
     public void A_missing_library_is_reported() => Assert.Equal(
