@@ -18,6 +18,7 @@ internal sealed class UdpListener(
     private readonly Dictionary<SenderAddress, SyslogPeer> _peers = [];
     private readonly SyslogLines _lines = new(context.Host, form);
     private readonly SocketDrops _drops = socket.Drops;
+    private bool _arePeersNamed; // whether the host names of the cached senders were looked up
 
     /// <summary>Runs until the lease ends.</summary>
     /// <exception cref="SocketException">The socket cannot be read.</exception>
@@ -74,7 +75,7 @@ internal sealed class UdpListener(
                 LogBatch? batch = new() { Losses = context.Metrics };
                 try
                 {
-                    _lines.Begin();
+                    BeginBatch();
                     for (; next < datagrams.Count && batch.Count < BatchLinesMax; next++)
                     {
                         var datagram = datagrams[next];
@@ -102,6 +103,16 @@ internal sealed class UdpListener(
         {
             context.Metrics.GiveUp(datagrams.Count - next); // count the unsent datagrams after a failure
         }
+    }
+
+    /// <summary>Picks up changed arguments. If a reload has added the first rule that uses host names, or removed the
+    /// last one, the cached senders are forgotten.</summary>
+    private void BeginBatch()
+    {
+        _lines.Begin();
+        if (_arePeersNamed == _lines.Form.NamesPeers) return;
+        _arePeersNamed = _lines.Form.NamesPeers;
+        _peers.Clear();
     }
 
     /// <summary>Adds the messages of a datagram. Raw lines and length-prefixed messages use the same framing as over
@@ -137,7 +148,7 @@ internal sealed class UdpListener(
     private async ValueTask<SyslogPeer> PeerOfAsync(SenderAddress sender, CancellationToken cancel)
     {
         if (_peers.TryGetValue(sender, out var known)) return known;
-        var current = form();
+        var current = _lines.Form;
         var peer = await context.Peers.FindAsync(sender.ToIPAddress(), current.NamesPeers, cancel);
         if (_peers.Count >= current.Options.HostCacheSize) _peers.Clear();
         return _peers[sender] = peer;

@@ -140,6 +140,26 @@ public sealed class SyslogSourceTests : SyslogSourceRig
     }
 
     [Fact]
+    public async Task A_known_udp_sender_gets_its_host_name_once_a_new_rule_uses_it()
+    {
+        var message = "<13>1 - - - - - - a"u8.ToArray();
+        using var sender = new UdpClient("127.0.0.1", await StartAsync(Udp));
+        await sender.SendAsync(message);
+        await Receiver.LinesAsync(1);
+
+        var rules = Copying("__syslog_connection_ip_address", "from", "__syslog_connection_hostname", "peer");
+        Options = Options with { RelabelRules = rules };
+        await ApplyAsync(Udp);
+        for (var sent = 2; !Receiver.Entries[^1].Stream.Contains("from=", StringComparison.Ordinal); sent++)
+        {
+            await sender.SendAsync(message);
+            await Receiver.LinesAsync(sent);
+        }
+
+        Assert.Equal("""{from="127.0.0.1", job="syslog", peer="name-of-127.0.0.1"}""", Receiver.Entries[^1].Stream);
+    }
+
+    [Fact]
     public async Task A_listener_that_is_gone_closes_its_socket_and_a_new_one_opens_its_own()
     {
         var port = await StartAsync(Tcp);
