@@ -24,10 +24,11 @@ public sealed class LabelSet : IEquatable<LabelSet>
     private byte[]? _series;
     private int _seriesBytes;
 
-    internal LabelSet(Label[] sorted, ulong hash)
+    internal LabelSet(Label[] sorted, ulong hash, bool isListed)
     {
         _labels = sorted;
         Hash = hash;
+        IsListed = isListed;
     }
 
     /// <summary>The labels, sorted by name in ordinal order.</summary>
@@ -49,6 +50,10 @@ public sealed class LabelSet : IEquatable<LabelSet>
     /// <remarks>Delivery does not use this property, because the cached bytes would be a third of a scraped series'
     /// memory.</remarks>
     public ReadOnlySpan<byte> Series => _series ??= RenderSeries();
+
+    /// <summary>Whether the set was interned. Scraped series, and the sets that are derived from them, are
+    /// not.</summary>
+    internal bool IsListed { get; }
 
     /// <summary>The length of <see cref="Series"/>.</summary>
     internal int SeriesBytes => _seriesBytes > 0 ? _seriesBytes : _seriesBytes = LabelFields.Measure(_labels);

@@ -43,9 +43,9 @@ public sealed class LabelSets
         var at = 0;
         while (at < labels.Length && string.CompareOrdinal(labels[at].Name, name) < 0) at++;
         var present = at < labels.Length && labels[at].Name == name;
-        if (value.Length == 0) return present ? Intern([.. labels[..at], .. labels[(at + 1)..]]) : set;
+        if (value.Length == 0) return present ? Derive(set, [.. labels[..at], .. labels[(at + 1)..]]) : set;
         if (present && labels[at].Value == value) return set;
-        return Intern([.. labels[..at], new Label(name, value), .. labels[(present ? at + 1 : at)..]]);
+        return Derive(set, [.. labels[..at], new Label(name, value), .. labels[(present ? at + 1 : at)..]]);
     }
 
     public LabelSet Without(LabelSet set, string name) => With(set, name, "");
@@ -55,7 +55,19 @@ public sealed class LabelSets
     internal LabelSet CreateUnlisted(ReadOnlySpan<Label> labels)
     {
         var sorted = Normalize(labels);
-        return Create(sorted, HashOf(sorted));
+        return Create(sorted, HashOf(sorted), isListed: false);
+    }
+
+    /// <summary>Returns the set that takes the place of another after relabelling. That is the same object if the
+    /// labels have not changed.</summary>
+    /// <param name="labels">All labels of the result. No value may be empty.</param>
+    internal LabelSet Replace(LabelSet set, Dictionary<string, string> labels)
+    {
+        var sorted = new Label[labels.Count];
+        var count = 0;
+        foreach (var (name, value) in labels) sorted[count++] = new Label(name, value);
+        SortByName(sorted);
+        return set.Labels.SequenceEqual(sorted) ? set : Derive(set, sorted);
     }
 
     private static Label[] Normalize(ReadOnlySpan<Label> labels)
@@ -90,6 +102,10 @@ public sealed class LabelSets
         }
     }
 
+    /// <summary>Interns a changed set only if the original was interned. See <see cref="CreateUnlisted"/>.</summary>
+    private LabelSet Derive(LabelSet original, Label[] sorted) =>
+        original.IsListed ? Intern(sorted) : Create(sorted, HashOf(sorted), isListed: false);
+
     private LabelSet Intern(Label[] sorted)
     {
         var hash = HashOf(sorted);
@@ -101,15 +117,15 @@ public sealed class LabelSets
         _sets.TryGetValue(hash, out var weak) && weak.TryGetTarget(out var known) && known.Labels.SequenceEqual(sorted)
             ? known : null;
 
-    private LabelSet Create(Label[] sorted, ulong hash)
+    private LabelSet Create(Label[] sorted, ulong hash, bool isListed)
     {
         foreach (ref var label in sorted.AsSpan()) label = new Label(Share(label.Name), Share(label.Value));
-        return new LabelSet(sorted, hash);
+        return new LabelSet(sorted, hash, isListed);
     }
 
     private LabelSet Add(Label[] sorted, ulong hash)
     {
-        var added = Create(sorted, hash);
+        var added = Create(sorted, hash, isListed: true);
         if (_sets.TryGetValue(hash, out var weak))
         {
             weak.SetTarget(added);

@@ -21,6 +21,29 @@ public sealed class LabelSetsTests
         Assert.Same(used, _sets.With(_sets.Empty, "pod", "running"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_changed_set_is_interned_only_if_its_original_was(bool isListed)
+    {
+        Label[] labels = [new("a", "1"), new("b", "2")];
+        var original = isListed ? _sets.Of(labels) : _sets.CreateUnlisted(labels);
+
+        LabelSet[] changed =
+        [
+            _sets.With(original, "c", "3"),
+            _sets.Without(original, "a"),
+            _sets.Replace(original, new() { ["z"] = "1", ["b"] = "2" }),
+        ];
+
+        foreach (var set in changed)
+        {
+            var interned = _sets.Of(set.Labels);
+            Assert.Equal(interned, set);
+            Assert.Equal(isListed, ReferenceEquals(interned, set));
+        }
+    }
+
     [Fact]
     public void Random_labels_are_sorted_and_encoded_as_by_the_libraries()
     {

@@ -12,6 +12,7 @@ namespace Weir.Routing.Expressions.Patterns;
 public sealed class GoRegex
 {
     private const int SpareMax = 16;
+    private const int StackBytesMax = 256;
 
     private readonly PatternPlan _plan;
     private readonly PatternScratch?[] _spare = new PatternScratch?[SpareMax];
@@ -57,7 +58,12 @@ public sealed class GoRegex
         return search.TryNext([]);
     }
 
-    public bool IsMatch(string text) => IsMatch(Encoding.UTF8.GetBytes(text));
+    public bool IsMatch(string text)
+    {
+        Span<byte> bytes = stackalloc byte[StackBytesMax];
+        var fits = Encoding.UTF8.TryGetBytes(text, bytes, out var length);
+        return fits ? IsMatch(bytes[..length]) : IsMatch(Encoding.UTF8.GetBytes(text));
+    }
 
     /// <summary>Finds the leftmost match.</summary>
     /// <param name="text">The text, which need not be valid UTF-8.</param>

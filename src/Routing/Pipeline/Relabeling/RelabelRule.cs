@@ -16,6 +16,9 @@ internal sealed class RelabelRule
     private readonly GoReplacement _target;
     private readonly string? _constant;
 
+    // Consecutive series mostly have the same source text, such as their target's instance or their metric's name.
+    private volatile Expansion? _lastExpansion;
+
     /// <exception cref="ComponentException">The regular expression is invalid.</exception>
     public RelabelRule(RuleOptions options)
     {
@@ -57,8 +60,11 @@ internal sealed class RelabelRule
             case RelabelAction.Uppercase:
                 Set(labels, _options.TargetLabel, Source(labels).ToUpperInvariant());
                 return true;
+            case RelabelAction.LabelMap:
+                MapNames(labels);
+                return true;
             default:
-                ApplyToNames(labels);
+                RemoveNames(labels);
                 return true;
         }
     }
@@ -78,8 +84,14 @@ internal sealed class RelabelRule
         else labels[name] = value;
     }
 
-    private string Source(Dictionary<string, string> labels) => string.Join(
-        _options.Separator, _options.SourceLabels.Select(name => labels.GetValueOrDefault(name, "")));
+    private string Source(Dictionary<string, string> labels)
+    {
+        var names = _options.SourceLabels;
+        if (names.Count == 1) return labels.GetValueOrDefault(names[0], "");
+        var values = new string[names.Count];
+        for (var i = 0; i < values.Length; i++) values[i] = labels.GetValueOrDefault(names[i], "");
+        return string.Join(_options.Separator, values);
+    }
 
     private void Replace(Dictionary<string, string> labels)
     {
@@ -90,9 +102,21 @@ internal sealed class RelabelRule
         }
 
         var source = Source(labels);
-        if (!_regex.TryExpand(source, _target, out var target) || target.Length == 0) return;
+        var expansion = _lastExpansion;
+        if (expansion?.Source != source)
+        {
+            expansion = Expand(source);
+            _lastExpansion = expansion;
+        }
+
+        if (expansion.Target.Length > 0) Set(labels, expansion.Target, expansion.Value);
+    }
+
+    private Expansion Expand(string source)
+    {
+        if (!_regex.TryExpand(source, _target, out var target)) return new Expansion(source, "", "");
         _regex.TryExpand(source, _replacement, out var value);
-        Set(labels, target, value);
+        return new Expansion(source, target, value);
     }
 
     /// <summary>Computes the same shard as Prometheus' <c>hashmod</c>: the last 8 bytes of the text's MD5, big-endian,
@@ -104,17 +128,22 @@ internal sealed class RelabelRule
         return shard.ToString(CultureInfo.InvariantCulture);
     }
 
-    private void ApplyToNames(Dictionary<string, string> labels)
+    private void MapNames(Dictionary<string, string> labels)
     {
         // Sorted by name, so that the same label always wins if two are mapped to one name.
         foreach (var (name, value) in labels.OrderBy(label => label.Key, StringComparer.Ordinal).ToArray())
-        {
-            var isMatch = _regex.IsMatch(name);
-            if (_options.Action == RelabelAction.LabelMap)
-            {
-                if (isMatch) Set(labels, _regex.ReplaceAll(name, _replacement), value);
-            }
-            else if (isMatch == (_options.Action == RelabelAction.LabelDrop)) labels.Remove(name);
-        }
+            if (_regex.IsMatch(name)) Set(labels, _regex.ReplaceAll(name, _replacement), value);
     }
+
+    private void RemoveNames(Dictionary<string, string> labels)
+    {
+        var removesMatches = _options.Action == RelabelAction.LabelDrop;
+        // A dictionary allows removals while it is enumerated.
+        foreach (var (name, _) in labels)
+            if (_regex.IsMatch(name) == removesMatches) labels.Remove(name);
+    }
+
+    /// <summary>The label that a <c>replace</c> rule sets for one source text.</summary>
+    /// <param name="Target">The label's name; empty if the rule sets no label.</param>
+    private sealed record Expansion(string Source, string Target, string Value);
 }

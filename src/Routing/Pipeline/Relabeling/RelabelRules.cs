@@ -11,6 +11,13 @@ public sealed class RelabelRules : IEquatable<RelabelRules>
 {
     public static readonly RelabelRules Empty = new([]);
 
+    /// <summary>A map that has grown beyond this many labels is not reused, because clearing it is slow.</summary>
+    private const int ReusedLabelsMax = 256;
+
+    // The map on which the rules work. It is reused, because a first scrape relabels all its series at once.
+    [ThreadStatic]
+    private static Dictionary<string, string>? _reused;
+
     private readonly RuleOptions[] _options;
     private readonly RelabelRule[] _rules;
 
@@ -31,9 +38,12 @@ public sealed class RelabelRules : IEquatable<RelabelRules>
     public LabelSet? Apply(LabelSet labels, LabelSets sets)
     {
         if (_rules.Length == 0) return labels;
-        var changed = new Dictionary<string, string>(labels.Count, StringComparer.Ordinal);
+        var changed = _reused ??= new Dictionary<string, string>(StringComparer.Ordinal);
+        changed.Clear();
         foreach (var (name, value) in labels.Labels) changed[name] = value;
-        return TryApply(changed) ? sets.Of(changed) : null;
+        var isKept = TryApply(changed);
+        if (changed.Capacity > ReusedLabelsMax) _reused = null;
+        return isKept ? sets.Replace(labels, changed) : null;
     }
 
     /// <returns>The labels of a target after the rules; null when a rule drops it.</returns>

@@ -171,6 +171,47 @@ public sealed class RelabelRulesTests
     }
 
     [Fact]
+    public void A_series_that_the_rules_do_not_change_gets_no_second_set()
+    {
+        var rules = new RelabelRules([new() { SourceLabels = ["a"], Regex = "(2)", TargetLabel = "b" }]);
+        var unchanged = _sets.CreateUnlisted([new Label("a", "1")]);
+        var changed = _sets.CreateUnlisted([new Label("a", "2")]);
+
+        Assert.Same(unchanged, rules.Apply(unchanged, _sets));
+        Assert.NotEqual(changed, rules.Apply(changed, _sets));
+    }
+
+    [Fact]
+    public void Common_rules_allocate_only_the_new_set_of_a_series()
+    {
+        var rules = new RelabelRules([
+            new() { Action = RelabelAction.Drop, SourceLabels = ["__name__"], Regex = "go_.*" },
+            new() { SourceLabels = ["instance"], Regex = @"(.+):\d+", TargetLabel = "host" },
+            new() { Action = RelabelAction.LabelDrop, Regex = "code" },
+        ]);
+        var series = _sets.CreateUnlisted(Set("__name__=up code=200 instance=web:80").Labels);
+        var expected = Set("__name__=up host=web instance=web:80");
+
+        var bytes = Allocations.CountBytes(() => rules.Apply(series, _sets));
+
+        Assert.Equal(expected, rules.Apply(series, _sets));
+        Assert.InRange(bytes, 0, Allocations.CountBytes(() => _sets.CreateUnlisted(expected.Labels)));
+    }
+
+    [Theory]
+    [InlineData(127)]
+    [InlineData(128)]
+    [InlineData(1000)]
+    public void A_rule_matches_the_whole_of_a_long_value(int length)
+    {
+        var rules = new RelabelRules([new() { Action = RelabelAction.Drop, SourceLabels = ["a"], Regex = "é+ü" }]);
+        var start = "a=" + new string('é', length);
+
+        Assert.Null(rules.Apply(Set(start + "ü"), _sets));
+        Assert.NotNull(rules.Apply(Set(start + "ö"), _sets));
+    }
+
+    [Fact]
     public void No_rule_and_no_label_breaks_it() => Fuzz.Run(2000, random =>
     {
         string[] pieces = ["a", "(", ")", ".*", "$1", "${x}", "$", "{", "b_", "-", "é", "|", "?P<x>"];
