@@ -3,8 +3,9 @@ using Weir.Protocol.Batches;
 namespace Weir.Routing.Pipeline.Stages;
 
 /// <summary>Caches the result of a function that depends only on an entry's labels.</summary>
-/// <remarks>Thread-safe. The cache has <see cref="PlacesMax"/> slots, and works like that of
-/// <see cref="LabelTransitions"/>.</remarks>
+/// <remarks>Thread-safe without a lock: each slot is empty or holds an immutable answer. A hash selects a pair of
+/// slots. With a single slot, two of 24 streams would collide in one of four pipelines, and replace each other's answer
+/// on every line.</remarks>
 internal sealed class LabelSetAnswers<T>(Func<LabelSet, T> ask)
 {
     /// <summary>The maximum number of cached label sets.</summary>
@@ -14,11 +15,15 @@ internal sealed class LabelSetAnswers<T>(Func<LabelSet, T> ask)
 
     public T Of(LabelSet labels)
     {
-        ref var place = ref _places[(int)labels.Hash & (PlacesMax - 1)];
-        var known = Volatile.Read(ref place);
-        if (known is not null && ReferenceEquals(known.Labels, labels)) return known.Answer;
+        var slot = (int)labels.Hash & (PlacesMax - 2);
+        var newer = Volatile.Read(ref _places[slot]);
+        if (newer is not null && ReferenceEquals(newer.Labels, labels)) return newer.Answer;
+        var older = Volatile.Read(ref _places[slot + 1]);
+        if (older is not null && ReferenceEquals(older.Labels, labels)) return older.Answer;
+
         var answer = ask(labels);
-        Volatile.Write(ref place, new Place(labels, answer));
+        Volatile.Write(ref _places[slot + 1], newer);
+        Volatile.Write(ref _places[slot], new Place(labels, answer));
         return answer;
     }
 
