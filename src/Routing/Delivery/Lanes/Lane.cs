@@ -230,7 +230,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             _addedBytes += fragment.Body.Length;
             _lineBytes += fragment.Facts.LineBytes;
             // Behind a fragment that is only in the spool, no other may stay in memory, or it would be sent first.
-            var staysInMemory = !_cursors.IsSpilled && window.TryTake(fragment.BytesHeld);
+            var staysInMemory = !_cursors.IsSpilled && window.TryTake(fragment.BytesReserved);
             if (staysInMemory)
             {
                 fragment.Retain();
@@ -562,7 +562,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     private void Release(Fragment fragment)
     {
-        if (_cursors.IsInWindow(fragment.Id)) window.Return(fragment.BytesHeld);
+        if (_cursors.IsInWindow(fragment.Id)) window.Return(fragment.BytesReserved);
         else if (_cursors.IsLastRead(fragment.Id)) EndLargeRead();
         fragment.Release();
     }

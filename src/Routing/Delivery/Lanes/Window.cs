@@ -6,8 +6,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Bounds the fragment bodies that all lanes together keep in memory for their writers.</summary>
 internal sealed class Window(long bytesMax = Window.BytesMax)
 {
-    /// <summary>The default limit, 8 MiB. At 50 MB/s of compressed data it lasts a sixth of a second, which is longer
-    /// than the time between two commits.</summary>
+    /// <summary>The default limit, 8 MiB of pooled arrays. They are at least half full, so the window has room for the
+    /// 4 MiB of the largest usual commit.</summary>
     public const long BytesMax = 8 * 1024 * 1024;
 
     private const int LargeReadsMax = 2;

@@ -65,6 +65,10 @@ public class Fragment(
     /// <summary>The bytes of memory that the fragment holds.</summary>
     public int BytesHeld => body.Length + Plain.Count;
 
+    /// <summary><see cref="BytesHeld"/> with the unused rest of the body's array. The pool rounds a size up to a power
+    /// of two, so a body of 260 KiB takes 512 KiB. The value does not change until the last release.</summary>
+    internal int BytesReserved => (Rented?.Length ?? body.Length) + Plain.Count;
+
     /// <exception cref="ObjectDisposedException">All holders have released it.</exception>
     public ReadOnlyMemory<byte> Body
     {

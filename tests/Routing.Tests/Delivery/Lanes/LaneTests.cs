@@ -1,3 +1,4 @@
+using System.Buffers;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
@@ -86,9 +87,24 @@ public sealed class LaneTests
         Assert.False(_window.LargeReads.TryEnter(0));
     }
 
-    private async Task AddAsync(int bytes = BodyBytes)
+    [Theory]
+    [InlineData(128, 256)]
+    [InlineData(256, 256)]
+    [InlineData(512, 0)]
+    public async Task The_window_counts_the_whole_pooled_array_of_a_fragment(int arrayBytes, int expectedBytes)
     {
-        var fragment = new Fragment(Key, ["a"], new FragmentFacts(bytes, 1, 1, 0, 0), new byte[bytes]);
+        for (var i = 0; i < 3; i++) await AddAsync(rented: ArrayPool<byte>.Shared.Rent(arrayBytes));
+
+        Assert.Equal(expectedBytes, LaneBytes);
+        for (; !_lane.IsEmpty; Acknowledge(_inHand.Count)) Take(10);
+        Assert.Equal(3, _delivered.Count);
+        Assert.Equal(0, LaneBytes);
+    }
+
+    private async Task AddAsync(int bytes = BodyBytes, byte[]? rented = null)
+    {
+        var body = (rented ?? new byte[bytes]).AsMemory(0, bytes);
+        var fragment = new Fragment(Key, ["a"], new FragmentFacts(bytes, 1, 1, 0, 0), body) { Rented = rented };
         await _spool.CommitAsync(new SpoolTransaction { Fragments = [fragment] }, default);
         _lane.Add(fragment);
         fragment.Release();
