@@ -3,8 +3,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>The response of <c>/api/v1/alerts</c>. A property that the response omits is null, except for lists where a
-/// missing list means the same as an empty one.</summary>
+/// <summary>The response of <c>/api/v1/alerts</c>. If the JSON omits a property, as that of an older node can, the
+/// property is null, false or 0. An omitted list is empty instead if it is not declared nullable, because missing and
+/// empty then mean the same.</summary>
 /// <param name="Role"><c>standalone</c>, <c>writer</c> or <c>host</c>.</param>
 /// <param name="Evaluator">The name of the node that evaluates; "" while there is none.</param>
 /// <param name="History">Resolved alerts and new errors, the newest first.</param>
@@ -27,7 +28,8 @@ internal sealed record AlertsAnswer(
     /// <summary>The nodes whose errors the <c>new</c> rules do not see.</summary>
     public IReadOnlyList<string> NodesWithoutErrors { get; init => field = value ?? []; } = [];
 
-    /// <summary>The new kinds of errors that wait for the next summary of their service.</summary>
+    /// <summary>The number of new kinds of errors that were not announced, because their service has reached its hourly
+    /// limit. The service's next summary message counts them.</summary>
     public long WithheldErrors { get; init; }
 
     /// <summary>The number of rules that no receiver matches.</summary>
@@ -54,7 +56,8 @@ internal sealed record AlertsAnswer(
     /// <summary>Findings about workloads are requested, but no node watches them.</summary>
     public bool LacksWorkloadWatcher { get; init; }
 
-    /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
+    /// <summary>systemd units are checked, but their findings are not sent. This happens if the alert state is from a
+    /// release before 0.9.0, until the operator turns on <c>units</c>.</summary>
     public bool WithholdsUnitFindings { get; init; }
 
     /// <summary>The notes from <see cref="FindingNotes"/>, which explain how findings are sent.</summary>
@@ -74,7 +77,7 @@ internal sealed record LearningRule(string Name, DateTimeOffset Until);
 
 /// <param name="State"><c>pending</c>, <c>firing</c>, <c>silenced</c>, <c>resolved</c>, or <c>event</c> for a new
 /// error.</param>
-/// <param name="Value">Null if the alert is about a problem, or if the value is not finite.</param>
+/// <param name="Value">Null if the alert is about a problem or a finding, or if the value is not finite.</param>
 /// <param name="Search">The URL fragment with which the web UI searches for the alert's lines.</param>
 internal sealed record AlertView(
     string Id, string Name, string State, Dictionary<string, string> Labels, Dictionary<string, string> Annotations,

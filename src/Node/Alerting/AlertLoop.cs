@@ -31,7 +31,8 @@ internal sealed record AlertContext(
     Participation Cluster, NodeDelivery Delivery, string Folder, NodeEvents Events, TimeProvider Time,
     Func<bool>? HasSingleton, Func<bool>? IsCutOff)
 {
-    /// <summary>Null if the node does not check its host.</summary>
+    /// <summary>Adds a search filter and an error line to the host checks' readings about containers. Null if the node
+    /// does not check its host.</summary>
     public ContainerTraces? Traces { get; init; }
 
     /// <inheritdoc cref="HostChecker.ListOrigins"/>
@@ -40,7 +41,8 @@ internal sealed record AlertContext(
     /// <summary>The folder that operators back up. Null unless the node is a writer of a fleet.</summary>
     public string? ClusterFolder { get; init; }
 
-    /// <summary>Null unless the node is a writer of a fleet.</summary>
+    /// <summary>Detects another process that runs with this writer's id. Null unless the node is a writer of a
+    /// fleet.</summary>
     public CopyWatch? Copies { get; init; }
 
     public bool IsWriter => HasSingleton is not null;

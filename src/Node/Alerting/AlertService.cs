@@ -22,8 +22,9 @@ internal sealed class AlertService : IAsyncDisposable
     /// together.</summary>
     private static readonly TimeSpan RoundGapMin = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The lag from which a source counts as behind. A source is reviewed every 10 s, so such a lag means that
-    /// data has stayed unread for a whole period.</summary>
+    /// <summary>The lag from which a source counts as behind. A source's progress is checked every 10 s, and its lag is
+    /// 0 at the first check that finds unread data. A lag of 5 s therefore means that the data has stayed unread from
+    /// one check to the next.</summary>
     private static readonly TimeSpan LagMin = TimeSpan.FromSeconds(5);
 
     private readonly Lock _configuring = new();
@@ -49,7 +50,8 @@ internal sealed class AlertService : IAsyncDisposable
         State = new AlertState(_stateFile.Load(AlertSnapshot.Parser), node.Cluster.Self.Id, node.Time);
         if (machine?.HasNewStorage == true && !node.IsHost)
         {
-            // Saved at once: the storage is no longer new if this start fails or is cut short.
+            // Save at once that the storage was new. If this start fails or is cut short, the next start finds existing
+            // storage, and could not tell it from that of an upgraded node.
             State.NoteNewStorage();
             _stateFile.Write(State.Serialize());
         }
@@ -82,8 +84,8 @@ internal sealed class AlertService : IAsyncDisposable
         _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
-        // Without an alerting block, nothing else would install the rule from the environment variable before the
-        // sources read their first lines.
+        // Without an alerting block, nothing else would install the rule of WEIR_NOTIFY_ON=errors before the sources
+        // read their first lines.
         var hasTopics = Environment.GetEnvironmentVariable(NotifyOn.Variable) is { Length: > 0 };
         if (hasTopics && !node.Delivery.Taps.Counting.IsActive) ReadSettings();
     }

@@ -15,7 +15,7 @@ internal sealed record RulesAnswer(IReadOnlyList<RuleView> Rules, IReadOnlyList<
 /// <param name="File">The path of the rule file; "" for a rule in the short form.</param>
 /// <param name="Tenants">Empty if the rule applies to every tenant.</param>
 /// <param name="Receivers">The receivers that can match the rule's alerts.</param>
-/// <param name="IsKept">The rule's file is invalid or missing, so its last valid form runs.</param>
+/// <param name="IsKept">The rule is invalid or its file is missing, so its last valid form runs.</param>
 internal sealed record RuleView(
     string Id, string Name, string State, string Condition, double ForSeconds, string File,
     IReadOnlyList<string> Tenants, IReadOnlyList<RuleValue> Values, IReadOnlyList<string> Receivers, bool IsKept)

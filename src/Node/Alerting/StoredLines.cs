@@ -26,7 +26,8 @@ internal sealed class StoredLines(Func<string, long, Task<LinesAnswer>> search)
     public static string CreateFilter(LineCounter counter)
     {
         var text = counter.Spec.Text;
-        // A `new` rule needs whole entries, and the first line of each service.
+        // A `new` rule needs all lines of the selected services, not only the matching ones: it examines whole
+        // multi-line entries, and a service's learning hour begins with its first line.
         var needsAll = counter.Spec.ListsKinds;
         if (counter.Filter.Query is null) return needsAll ? SelectServiceTerms(text) : text;
         var tokens = LogQlLexer.Scan(text);

@@ -44,8 +44,9 @@ internal sealed class AlertMemory
     /// saved.</summary>
     public bool HasTenantNamedFake { get; set; }
 
-    /// <summary>Whether the nodes have sent lines of more than one tenant. Lines from before there was a default tenant
-    /// count as that tenant's.</summary>
+    /// <summary>Whether the nodes have sent lines of more than one tenant. Lines that were counted under <c>fake</c>,
+    /// before the destination had a default tenant, count as lines of <see cref="DefaultTenant"/>, unless
+    /// <see cref="HasTenantNamedFake"/> is set.</summary>
     public bool HasSeveralTenants => Snapshot.Nodes.Values.SelectMany(node => node.Tenants)
         .Concat(Snapshot.Counters.Values.SelectMany(counter => counter.Tenants))
         .Select(tenant => tenant == StoreRoutes.DefaultTenant && !HasTenantNamedFake ? DefaultTenant : tenant)
@@ -92,7 +93,8 @@ internal sealed class AlertMemory
     {
         if (Snapshot.SavedAt > 0) Snapshot.SavedAheadMs -= stepMs;
         Snapshot.DroppedAt = Move(Snapshot.DroppedAt);
-        // For new errors, a step forward is time that has passed, as after a suspend.
+        // The times of known error kinds are corrected only for a step backward. A step forward counts as time that has
+        // passed, as after a suspend.
         if (stepMs < 0) Snapshot.Kinds?.ClockOffsetMs -= stepMs;
         Counts.Shift(stepMs, id => Snapshot.Counters.GetValueOrDefault(id)?.BucketMs ?? 0);
         foreach (var alert in Snapshot.Active.Values.Concat(Snapshot.Resolved)) Shift(alert, stepMs);

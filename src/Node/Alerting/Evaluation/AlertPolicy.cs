@@ -6,8 +6,8 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <param name="Label">Fills in an alert's labels.</param>
 internal sealed record Condition(string Key, Action<AlertRecord> Label)
 {
-    /// <summary>Fills in the alert's other fields. It is not called for conditions beyond the limits on
-    /// alerts.</summary>
+    /// <summary>Fills in the alert's fields other than its labels. Of the conditions that exceed the limits on alerts
+    /// and share an overflow alert, only the first has this called.</summary>
     public Action<AlertRecord>? Annotate { get; init; }
 
     /// <summary>When the condition began to hold, if late counts show that; otherwise 0.</summary>
@@ -36,8 +36,9 @@ internal sealed record AlertPolicy(
     /// data.</summary>
     public Func<AlertRecord, bool> IsHeld { get; init; } = _ => false;
 
-    /// <summary>Whether a held alert's condition holds again only because the missing data has returned. Otherwise, it
-    /// is a new incident.</summary>
+    /// <summary>Decides what it means when the condition holds again for an alert that <see cref="IsHeld"/> has kept
+    /// firing. True if the missing data has merely returned, so that the alert continues; false if this is a new
+    /// incident.</summary>
     public Func<AlertRecord, bool> IsResumed { get; init; } = _ => true;
 
     /// <summary>All pending alerts fire together with the first one, so that one outage causes one message.</summary>

@@ -151,8 +151,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
     {
         var overflow = OverflowAlerts.Create(
             policy, excess, receivers, key => before.ContainsKey(GetKey(policy.Rule, policy.Tenant, key)));
-        // When an overflow alert gains routing labels, it is renamed, so that its receivers are not notified that it
-        // has resolved.
+        // The key of an overflow alert includes the labels that receivers match on. If an alert without such labels
+        // gains some, move it to its new key, so that its receivers are not notified that it has resolved.
         var unrouted = GetKey(policy.Rule, policy.Tenant, OverflowAlerts.Key);
         var heir = overflow.Select(one => GetKey(policy, one)).FirstOrDefault(key => !before.ContainsKey(key));
         var isRouted = !overflow.Exists(one => one.Key == OverflowAlerts.Key);
@@ -272,7 +272,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         successor.Notified.Clear();
         successor.ToldAt.Clear();
 
-        // Only a receiver that identifies alerts by their labels is notified that the old labels have resolved.
+        // After a change of severity, only a receiver that identifies alerts by their labels is notified that the old
+        // labels have resolved. A chat gets just the successor, and so does every receiver after a new incident.
         var carried = receivers.Where(receiver => isNewIncident || receiver.Type.IsChat)
             .Select(receiver => receiver.Name).Intersect(alert.Notified.Union(alert.Owed)).ToList();
         var told = alert.Notified.ToList();

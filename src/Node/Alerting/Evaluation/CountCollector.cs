@@ -23,7 +23,8 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
     /// message.</summary>
     private const long SkewMsMin = 5000;
 
-    /// <summary>A report is on time if its age exceeds the interval between reports by at most this much.</summary>
+    /// <summary>A report is late if its oldest line is older than the interval between reports plus this allowance for
+    /// transit, or older than half of the counter's range.</summary>
     private const long TransitMs = 2000;
 
     private bool _hasStarted;

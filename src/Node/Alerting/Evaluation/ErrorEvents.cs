@@ -22,8 +22,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     /// late.</summary>
     private const long LookBackMs = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>The limit on former service names in one summary. A workload has a former name for each of its
-    /// containers.</summary>
+    /// <summary>The limit on the names that earlier releases gave to a service, in one summary event. Receivers also
+    /// match on these names, and a Kubernetes workload has one for each of its containers.</summary>
     private const int FormerServicesMax = 32;
 
     private readonly KindState _state = memory.Snapshot.Kinds;
@@ -34,16 +34,16 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     public static bool IsGathering(KindState? state) =>
         state?.Budgets.Values.Any(budget => budget.Withheld > 0 && budget.SummaryAt == 0) == true;
 
-    /// <summary>Removes the error's title from the summary, because it is text from a log line, like an
-    /// example.</summary>
+    /// <summary>Removes the error's title from the event's <c>summary</c> annotation. The title is text from a log
+    /// line, so it must be hidden whenever example lines are.</summary>
     public static void HideTitle(AlertRecord copy)
     {
         if (copy.Labels.ContainsKey(RuleLabels.ErrorKind))
             copy.Annotations["summary"] = Describe(GetPath(copy), "");
     }
 
-    /// <summary>Whether a silence's matcher names the event's service or scope in the form that Weir
-    /// displays.</summary>
+    /// <summary>Whether a silence's matcher names the event's service as Weir displays it, or its scope (Compose
+    /// project or namespace). Both can differ from the event's labels.</summary>
     public static bool IsShownWith(AlertRecord alert, string label, string value) => label switch
     {
         RuleLabels.Service => alert.ShownName.Length > 0 && (value == alert.ShownName || value == GetPath(alert)),
@@ -52,7 +52,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     };
 
     /// <param name="id">The rule's key in <see cref="KindState.Rules"/>.</param>
-    /// <param name="isRepeat">The kind has already occurred in another scope.</param>
+    /// <param name="isRepeat">The kind of error has already occurred in another Compose project or namespace.</param>
     public void Announce(string id, AlertRule rule, ReportedKind kind, bool isNewFamily, bool isRepeat)
     {
         var details = kind.Key.Details;
@@ -67,8 +67,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         // that follows.
         var hasTrace = details?.Identity.HasTrace == true;
         var sentAt = hasTrace ? budget.TraceSentAt : budget.SentAt;
-        // Errors that start a new family also have their own budget, so that variations of known errors cannot crowd
-        // them out.
+        // The first error of a new family (errors that happen in the same place) also has its own budget, so that
+        // variations of known errors cannot crowd it out.
         var familySentAt = hasTrace ? budget.TraceFamilySentAt : budget.FamilySentAt;
         if ((isNewFamily ? familySentAt : sentAt).Count >= AlertLimits.EventsPerHourMax)
         {
@@ -150,8 +150,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 
     private static string GetPath(AlertRecord alert) => new ServiceIdentity(alert.Scope, alert.ShownName).Path;
 
-    /// <summary>Adds the scope label to a repeated event, because an Alertmanager merges alerts with the same labels.
-    /// The first event gets no scope label.</summary>
+    /// <summary>Adds the <c>scope</c> label to an event that another Compose project or namespace has had first.
+    /// Without the label, an Alertmanager would merge the two events. The first event gets no such label.</summary>
     private static void AddScopeLabel(AlertRecord alert)
     {
         if (alert.Scope.Length > 0) alert.Labels.TryAdd(RuleLabels.Scope, alert.Scope);
@@ -205,8 +205,9 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
             || IsInSilencedRow(alert, service, details.Identity.Wording);
     }
 
-    /// <summary>Whether the alert would be silenced under another error id. A silence for a base id or a former id
-    /// covers all kinds that derive from it.</summary>
+    /// <summary>Whether the alert would be silenced if it had the given error id. Callers pass the ids of coarser or
+    /// older fingerprints of the error, because a silence for such an id covers all kinds of errors that share
+    /// it.</summary>
     private bool IsSilenced(AlertRecord alert, string errorId)
     {
         var copy = alert.Clone();

@@ -70,7 +70,8 @@ internal sealed class HostAlerts(
         var byName = nodes.Values.ToLookup(node => node.Name);
         foreach (var alert in events)
         {
-            // Without a scope, a service name that two projects use is ambiguous.
+            // If two Compose projects use the same service name, match the deploy only if the error is known to come
+            // from its project.
             var service = alert.Labels.GetValueOrDefault(RuleLabels.Service, "").TrimStart('/');
             var own = byName[alert.Node].SelectMany(node => node.Report.Deploys)
                 .Where(deploy => deploy.Container == service || (deploy.Service == service

@@ -14,7 +14,8 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <param name="now">Milliseconds since the epoch.</param>
 internal sealed class HostFinding(CheckedNode node, HostReading reading, HostCheckOptions options, long now)
 {
-    /// <summary>An annotation that a silence can match, so that it covers one failed run and not the next.</summary>
+    /// <summary>The annotation with the time at which a systemd unit failed, if that was before the last reboot. A
+    /// silence can match it, and so covers that failure but not the next.</summary>
     public const string FailedAtAnnotation = "failed_at";
 
     private const int ClearPercentBelow = 10, CriticalPercent = 98;
@@ -215,8 +216,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         node with { Id = alert.HostId, Name = alert.Labels.GetValueOrDefault("node", node.Name) }, reading, options,
         now) { KeepsExample = KeepsExample, HasCentralStore = HasCentralStore };
 
-    /// <param name="alert">The finding's alert, if any. An alert lasts until the reading is well below the threshold,
-    /// unless the threshold has been edited.</param>
+    /// <param name="alert">The finding's alert, if any. With an alert, hysteresis applies unless the threshold has been
+    /// edited: a disk or inode alert, for example, lasts until the reading is well below the threshold.</param>
     public bool Holds(AlertRecord? alert)
     {
         var threshold = Threshold;

@@ -5,8 +5,9 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Gives each alert that has fired an id, and remembers the ids of alerts that have left the history. A merge
-/// can then distinguish an alert that a state never had from one that it has resolved.</summary>
+/// <summary>Gives each alert that has fired an id, and remembers the ids of alerts that have left the history. When the
+/// states of two writers are merged, this shows whether a writer never had an alert, or has already resolved
+/// it.</summary>
 internal static class Incidents
 {
     /// <returns>The alerts that have fired, the resolved ones first.</returns>

@@ -3,29 +3,31 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Identifies a service in the memory of one rule. Fingerprints of different versions cannot be compared, so
-/// each version is learned separately.</summary>
+/// <summary>Identifies a service among the known kinds of errors of one <c>new</c> rule. Error fingerprints of
+/// different versions cannot be compared, so each version is learned separately.</summary>
 /// <param name="Memory">The key of the rule's <see cref="KindRule"/>.</param>
-/// <param name="Scope">"" in the record of all scopes.</param>
+/// <param name="Scope">A Compose project or namespace; "" for the record that covers all of them.</param>
 internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version, string Scope = "")
 {
-    /// <summary>Whether the record holds the kinds that differ from their base kind. They are stored separately,
-    /// because a writer of 0.5.0 can take over, and knows only base kinds.</summary>
+    /// <summary>Whether the record holds the kinds of errors whose fingerprint differs from their coarser base
+    /// fingerprint (<c>ErrorIdentity.Base</c>). They are stored separately, under the negated version, because a writer
+    /// of 0.5.0 can become the evaluator, and knows only base fingerprints.</summary>
     public bool IsOfDetails => Version < 0;
 
     public ServiceKey ToDetails() => this with { Version = -Version };
 
     public ServiceKey ToAllScopes() => this with { Scope = "" };
 
-    /// <summary>Returns the key of the scope's record, which holds both base kinds and detailed kinds.</summary>
+    /// <summary>Returns the key of the service's record for one Compose project or namespace. That record holds all its
+    /// kinds of errors together, so its version is never negated as for <see cref="IsOfDetails"/>.</summary>
     public ServiceKey ToOwnScope() => this with { Version = Math.Abs(Version) };
 
     public static ServiceKey Of(ServiceKinds record) =>
         new(record.Memory, record.Tenant, record.Service, record.Version, record.Scope);
 }
 
-/// <param name="FirstAt">When the kind first occurred in any scope. Scopes that appear later inherit the kind, so 0
-/// makes it known in all scopes.</param>
+/// <param name="FirstAt">When the kind of error first occurred in any scope (Compose project or namespace). The kind
+/// counts as known in every scope that appears after this time, so 0 makes it known in all scopes.</param>
 internal readonly record struct KnownKind(long SeenAt, long FirstAt)
 {
     /// <summary>Combines two records of a kind. A kind that returns after it has expired gets a new
@@ -62,8 +64,9 @@ internal sealed class KindMemory
     /// <summary>The version of <see cref="StoredKinds"/>.</summary>
     public const int Format = 1;
 
-    /// <summary>A service or tenant at its limit evicts one twentieth of its entries at a time, so that sorting is
-    /// rare.</summary>
+    /// <summary>The divisor for evictions. At a limit, the known kinds of errors or services are evicted in bulk, so
+    /// that sorting is rare: one twentieth of <see cref="AlertLimits.KindsEachMax"/> kinds, or one twentieth of the
+    /// largest tenant's services.</summary>
     private const int EvictedPart = 20;
 
     private readonly Dictionary<ServiceKey, KnownService> _services = [];

@@ -42,8 +42,9 @@ internal sealed class NewErrors(AlertMemory memory)
 
     private readonly DataWords _data = new();
 
-    /// <summary>The error families seen in the current day, each hashed with its service. The stored memory has only
-    /// the families that equal their base kind.</summary>
+    /// <summary>The error families (errors that happen in the same place) seen in the current day, each hashed with its
+    /// service. The stored kinds of errors are not enough for this, because they contain a family's hash only if it
+    /// equals an error's base fingerprint.</summary>
     private readonly HashSet<ulong> _families = [];
 
     private readonly List<ReportedKind> _reported = [];
@@ -169,7 +170,8 @@ internal sealed class NewErrors(AlertMemory memory)
         return kind with { Key = kind.Key with { Details = details } };
     }
 
-    /// <returns>Whether the error is the first known kind of its family.</returns>
+    /// <returns>Whether the error is the first known one of its family, the errors that happen in the same
+    /// place.</returns>
     private bool NoteFamily(string id, ReportedKind kind)
     {
         if (kind.Key.Details is not { Identity.Family: var family }) return true;
@@ -226,8 +228,8 @@ internal sealed class NewErrors(AlertMemory memory)
                 return Remember(key, wording.Hash(mask), readAt);
         }
 
-        // If parts of the wording are masked, the kind is not new when its unmasked form is known, because that form
-        // may have been announced.
+        // If some words of the message are masked as variable data, the kind is not new when its unmasked form is
+        // known, because that form may already have been announced.
         var hasKnownKind = (wording.Mask != 0 || wording.IsPathData) && IsKnown(key, wording.Hash(0), readAt);
         return Remember(key, wording.Fingerprint, readAt) && !hasKnownKind;
     }
@@ -248,8 +250,8 @@ internal sealed class NewErrors(AlertMemory memory)
     private bool IsKnown(ServiceKey key, ulong fingerprint, long readAt) => IsInherited(key, fingerprint, readAt)
         || (key.Scope.Length > 0 && Find(key.ToOwnScope())?.Knows(fingerprint, readAt) == true);
 
-    /// <summary>Whether the service had the kind before the scope appeared. Lines without a scope inherit all kinds.
-    /// </summary>
+    /// <summary>Whether the service had this kind of error before the key's scope (Compose project or namespace)
+    /// appeared. For a key without a scope, it is enough that the service has had the kind.</summary>
     private bool IsInherited(ServiceKey key, ulong fingerprint, long readAt)
     {
         var service = Find(key.ToAllScopes());
@@ -259,7 +261,7 @@ internal sealed class NewErrors(AlertMemory memory)
 
     private KnownService? Find(ServiceKey key) => memory.Kinds.Find(key);
 
-    /// <returns>Whether the fingerprint is new in its scope.</returns>
+    /// <returns>Whether the fingerprint is new for the service in the key's Compose project or namespace.</returns>
     private bool Remember(ServiceKey key, ulong fingerprint, long readAt)
     {
         var isNew = !IsKnown(key, fingerprint, readAt);

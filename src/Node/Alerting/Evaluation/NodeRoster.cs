@@ -18,8 +18,8 @@ internal sealed class NodeRoster
     /// more.</summary>
     private const int ReportsPerSecond = 500;
 
-    /// <summary>The limit for the counter lists sent in one round. A writer's outbox to another writer holds 256
-    /// MiB.</summary>
+    /// <summary>The size limit for the lists of counters that are sent to nodes in one round. It is well below the 256
+    /// MiB that a writer can queue for another writer.</summary>
     private const int OrderBytesMax = 32 << 20;
 
     private const int TenantLengthMax = 150;
@@ -37,8 +37,8 @@ internal sealed class NodeRoster
     private readonly Dictionary<string, Contact> _contacts = [];
     private readonly HashSet<int> _slots;
 
-    /// <summary>The time until which a node's lines are in the window of each counter and tenant, by the node's slot
-    /// number.</summary>
+    /// <summary>For each node, by its slot number: the counters and tenants that its lines have matched, each with the
+    /// time at which the last of these lines leaves the counter's window.</summary>
     private readonly Dictionary<int, Dictionary<(string Counter, string Tenant), long>> _matches = [];
 
     private ILookup<string, CountingNode> _affecting = Array.Empty<CountingNode>().ToLookup(_ => "");

@@ -13,8 +13,9 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     /// <summary>A notification is dropped if the receiver still rejects it this long after the alert ended.</summary>
     private const long RejectedMsMax = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>How long a critical finding about a further service waits before it is sent, so that services that fail
-    /// together share a message.</summary>
+    /// <summary>How long a critical finding waits before it is sent ahead of the group interval, which is allowed if
+    /// the receiver has not yet been notified about its service. The wait lets services that fail together share a
+    /// message.</summary>
     private const long GatherMs = 20_000;
 
     private readonly Dictionary<Rejection, (long Until, Fault Fault)> _setAside = [];
@@ -41,9 +42,10 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         return _setAside.Values.Select(one => one.Fault).Distinct();
     }
 
-    /// <param name="skipped">How many due messages to pass over, so that one that fails does not block the others.
-    /// </param>
-    /// <returns>The message that has waited longest; null if none is due.</returns>
+    /// <param name="skipped">How many due messages to pass over, so that one that fails does not block the
+    /// others.</param>
+    /// <returns>The due message whose alert name and tenant were sent least recently, with messages about new errors
+    /// last; null if none is due.</returns>
     public DueMessage? FindDue(AlertReceiver receiver, long now, int skipped)
     {
         var active = memory.Snapshot.Active.Values.Where(alert => alert.FiredAt > 0).ToList();
@@ -142,8 +144,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     {
         var missed = alerts.Where(alert => !IsKnown(receiver, alert)).Reverse().MaxBy(AlertTracker.RankSeverity);
         var head = missed ?? alerts[^1];
-        // Keep sending a late alert as firing for a while, because Alertmanager drops an alert that resolves within its
-        // group_wait.
+        // An alert that had already ended when it was first announced is sent as firing for a while, because
+        // Alertmanager drops an alert that resolves within its group_wait.
         var lingers = receiver.Type.GroupsAlerts && head.IsLate && now - head.AnnouncedAt < IReceiverType.ResendMs;
         return new SeriesUpdate(
             head, missed is not null || head.ResolvedAt == 0 || lingers,

@@ -21,8 +21,9 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
     public static ILookup<string, string> ListCounted(CountTable counts) =>
         counts.Partitions.ToLookup(one => one.Counter, one => one.Tenant);
 
-    /// <summary>Lists the tenants for which a rule is evaluated. Unless the rule names its tenants, a service can be
-    /// absent only in tenants where it has logged, and from which it has not moved.</summary>
+    /// <summary>Lists the tenants for which a rule is evaluated: those that it names, or else those that have counts. A
+    /// rule that detects absence also covers the tenants in which its lines have appeared before, except those whose
+    /// streams have since moved to another tenant.</summary>
     public static HashSet<string> ListTenants(
         EvaluationRound round, AlertSnapshot stored, AlertRule rule, ILookup<string, string> counted)
     {

@@ -26,8 +26,9 @@ internal sealed record RunningRule(AlertRule Rule, bool IsKept, IReadOnlyList<Ru
                 .Select(tenant => Measure(round, memory, rule, tenant))]));
     }
 
-    /// <summary>Describes a <c>new</c> rule. Its value is the number of remembered error families, and each service
-    /// counts as a series.</summary>
+    /// <summary>Describes a <c>new</c> rule. Its value is the number of remembered base fingerprints
+    /// (<c>ErrorIdentity.Base</c>), each of which can stand for several kinds of errors. Each service counts as a
+    /// series.</summary>
     private static RunningRule CountKinds(EvaluationRound round, AlertMemory memory, AlertRule rule)
     {
         var state = memory.Snapshot.Kinds;

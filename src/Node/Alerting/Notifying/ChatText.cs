@@ -25,7 +25,7 @@ internal static class ChatText
     {
         var state = message.IsFiring ? "FIRING" : message.Alerts.All(alert => alert.IsRemoved) ? "REMOVED" : "RESOLVED";
         var title = $"[{(message.IsEvent ? "NEW" : state)}] {Flatten(FaultText.Cut(message.Name, 150))}";
-        // A service that has recovered must not be named after FIRING.
+        // The title of a FIRING message must not list a service that has recovered.
         var services = message.Alerts.Where(alert => alert.IsEvent || !message.IsFiring || alert.ResolvedAt == 0)
             .Select(FindService).OfType<string>().Distinct().ToList();
         if (services.Count == 0) return title;

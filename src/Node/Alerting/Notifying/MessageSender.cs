@@ -14,7 +14,7 @@ internal sealed class MessageSender(
     /// <returns>A failure after which the rest of the message must be retried; otherwise the default value.</returns>
     public async Task<SendOutcome> SendAsync(DueMessage message)
     {
-        // A message to a chat is never too large, because its text shows only the first alerts.
+        // Do not split a message to a chat because of its size: the standard text shows only the first alerts.
         var isTooLarge = !receiver.Type.IsChat && message.Updates.Count > 1
             && message.Bytes > AlertLimits.MessageBytesMax;
         if (!isTooLarge)

@@ -28,11 +28,12 @@ internal static class AlertLimits
     /// <summary>How long the rules of a missing file still run, because a deployment may be replacing it.</summary>
     public const long MissingFileMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>The size limit for the alerts in one message, measured as protobuf. Common web servers accept 1 MiB of
-    /// JSON.</summary>
+    /// <summary>The size limit for the alerts in one message, measured as protobuf. It leaves room for the JSON that is
+    /// sent to be larger, and still within the 1 MiB that common web servers accept.</summary>
     public const int MessageBytesMax = 256 << 10;
 
-    /// <summary>The limit on resolved alerts that are queued for a receiver.</summary>
+    /// <summary>The limit on stored resolved alerts: those that wait to be sent, for all receivers together, and those
+    /// in the history.</summary>
     public const int QueuedMax = 2500;
 
     /// <summary>The limit on resolved alerts that are kept for display.</summary>
@@ -59,15 +60,19 @@ internal static class AlertLimits
     /// <summary>The limit on remembered services, over all <c>new</c> rules and tenants.</summary>
     public const int ServicesMax = 20_000;
 
-    /// <summary>The limits on per-scope service records, and on their kinds. They are separate, so that preview
-    /// namespaces displace nothing else. A scope that was evicted inherits all known kinds again.</summary>
+    /// <summary>The limits on remembered pairs of a service and a scope (Compose project or namespace), and on their
+    /// kinds of errors. They are separate from the limits on services, so that short-lived preview namespaces cannot
+    /// evict other records. If an evicted scope returns, all errors that are known for its service count as known
+    /// there.</summary>
     public const int ScopesMax = 10_000, ScopeKindsMax = 50_000;
 
     /// <summary>How many removed <c>new</c> rules keep their memory, in case they are added again.</summary>
     public const int RemovedRulesMax = 10;
 
-    /// <summary>The hourly limit on events for one rule, tenant and service. Errors with and without a stack trace are
-    /// counted separately. A summary covers the rest.</summary>
+    /// <summary>The hourly limit on announced new errors for one rule, tenant, service, and Compose project or
+    /// namespace. Errors with and without a stack trace are counted separately. The first error of a new family is
+    /// announced beyond the limit, unless this many other new families were announced. A summary covers the
+    /// rest.</summary>
     public const int EventsPerHourMax = 5;
 
     /// <summary>The limits on new errors that are kept for display, that keep their example lines, and that wait for a

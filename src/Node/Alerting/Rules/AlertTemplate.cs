@@ -32,7 +32,8 @@ internal sealed partial class AlertTemplate
 
     public static AlertTemplate CreateLiteral(string text) => new(text, null);
 
-    /// <summary>A template that prints this text, also after its <see cref="Text"/> is compiled again.</summary>
+    /// <summary>Creates a template that prints the given text literally. Any <c>{{</c> is escaped, so the output stays
+    /// the same when the template's <see cref="Text"/> is stored and compiled again.</summary>
     public static AlertTemplate Quote(string text) =>
         Compile(text.Replace("{{", "{{\"{{\"}}", StringComparison.Ordinal), out _) ?? CreateLiteral("");
 

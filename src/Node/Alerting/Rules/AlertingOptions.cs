@@ -20,7 +20,8 @@ public sealed record AlertingOptions : IValidated
     [Argument("problems")]
     public AlertedProblems Problems { get; init; }
 
-    /// <summary>How long a problem must last before it fires. It resolves after half of this time.</summary>
+    /// <summary>How long a problem must last before its alert fires. The alert resolves once the problem has been gone
+    /// for half of this time.</summary>
     [Argument("problems_for"), Range(Min = "0s", Max = "24h")]
     public TimeSpan ProblemsFor { get; init; } = TimeSpan.FromMinutes(1);
 
@@ -34,7 +35,8 @@ public sealed record AlertingOptions : IValidated
     [Argument("tenant_rules")]
     public string TenantRules { get; init; } = "";
 
-    /// <summary>The tenants of the rules that name none. Empty: each tenant.</summary>
+    /// <summary>The tenants that a rule applies to if it names none itself. If the list is empty, such a rule applies
+    /// to every tenant.</summary>
     [Argument("tenants")]
     public IReadOnlyList<string> Tenants { get; init; } = [];
 
@@ -56,7 +58,7 @@ public sealed record AlertingOptions : IValidated
     [Argument("when_cut_off")]
     public bool WhenCutOff { get; init; }
 
-    /// <summary>A rule in the short form.</summary>
+    /// <summary>A rule in the short form, which uses a search filter instead of LogQL.</summary>
     [Block("rule")]
     public IReadOnlyList<AlertRuleOptions> Rules { get; init; } = [];
 
@@ -155,11 +157,12 @@ public sealed record AlertReceiverOptions : IValidated
     [Argument("body")]
     public Secret Body { get; init; } = new("");
 
-    /// <summary>Only alerts with these labels. Each value is a regular expression for the whole label.</summary>
+    /// <summary>The receiver gets only the alerts with these labels. Each value is a regular expression that must match
+    /// the label's whole value.</summary>
     [Argument("match")]
     public IReadOnlyDictionary<string, string> Match { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Only the log alerts of these tenants, and no problems.</summary>
+    /// <summary>If set, the receiver gets only the log alerts of these tenants, and no problems or findings.</summary>
     [Argument("tenants")]
     public IReadOnlyList<string> Tenants { get; init; } = [];
 

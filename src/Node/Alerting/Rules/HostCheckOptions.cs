@@ -5,8 +5,8 @@ namespace Weir.Node.Alerting.Rules;
 /// <summary>The thresholds of host checks. In a fleet, those of the writers apply to all nodes.</summary>
 public sealed record HostCheckOptions
 {
-    /// <summary>A file system is a finding when this percentage of its space is used, and until the percentage has
-    /// fallen by more than 10.</summary>
+    /// <summary>A file system is a finding when this percentage of its space is used. The finding ends when the usage
+    /// is more than 10 points below this value or, if the value is under 20, below half of it.</summary>
     [Argument("disk_percent"), Range(Min = "1", Max = "100")]
     public int DiskPercent { get; init; } = 90;
 
@@ -23,7 +23,8 @@ public sealed record HostCheckOptions
     [Argument("probe_for"), Range(Min = "0s", Max = "24h")]
     public TimeSpan ProbeFor { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The certificate of a probe's target is a finding this many days before it expires.</summary>
+    /// <summary>The certificate of a probe's target is a finding this many days before it expires, but only in the last
+    /// quarter of its lifetime.</summary>
     [Argument("certificate_days"), Range(Min = "0", Max = "60")]
     public int CertificateDays { get; init; } = 14;
 

@@ -201,8 +201,8 @@ internal sealed class RuleExpression
         spec.Tenants.Add(Scope.Tenants);
         (spec.Destination, spec.KeepsExample) = (Scope.Destination, Scope.KeepsExample);
         spec.Id = AlertRule.Hash(spec.ToByteString().ToBase64());
-        // Set after the id is computed, so that the id stays as in 0.5.0, and the kinds that such a host still holds
-        // are accepted.
+        // Set this after the id is computed, so that the id stays as in 0.5.0. The evaluator then accepts the kinds of
+        // errors that a host of 0.5.0 has found but not yet reported.
         spec.ListsDetails = spec.ListsKinds;
         _fingerprints[spec.Id] = AlertRule.Hash(
             normalized, $"{spec.WindowMs} {spec.IsWithout} {string.Join(',', spec.By)}", spec.Destination,

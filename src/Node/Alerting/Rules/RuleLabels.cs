@@ -10,8 +10,9 @@ internal static class RuleLabels
     /// shows.</summary>
     public const string Service = "service", ErrorKind = ErrorKindId.Field;
 
-    /// <summary>The label with the project or namespace of a new error that first occurred in another scope. It is not
-    /// called <c>namespace</c>, because existing routes and silences would begin to match.</summary>
+    /// <summary>The label with the Compose project or namespace of a new error, which is set if another project or
+    /// namespace has had the error first. It is not called <c>namespace</c>, because existing routes and silences with
+    /// that label would begin to match.</summary>
     public const string Scope = "scope";
 
     /// <returns>The value that the label has on every alert of the rule: "" if it is missing, and null if it depends on

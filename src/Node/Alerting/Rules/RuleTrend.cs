@@ -9,8 +9,9 @@ internal enum RuleTrend : byte
     /// <summary>More lines cannot end the condition, as with a count above a threshold.</summary>
     Monotone,
 
-    /// <summary>More lines can end the condition, but the rule divides ranges of equal length and offset, so a part of
-    /// the window is a fair sample.</summary>
+    /// <summary>More lines can end the condition, but the rule is a ratio of ranges with equal length and offset, such
+    /// as errors divided by requests. Its value is then meaningful even before a whole window has been
+    /// counted.</summary>
     Ratio,
 
     /// <summary>More lines can end the condition, as with absence or a comparison of two windows.</summary>

@@ -29,11 +29,12 @@ internal sealed record AlertListing(
     /// <summary>The <c>new</c> rules that are in their first hour, and when that ends.</summary>
     public IReadOnlyList<(string Name, long Until)> Learning { get; init; } = [];
 
-    /// <summary>The new kinds of errors that wait for the next summary of their service.</summary>
+    /// <summary>The number of new kinds of errors that were not announced, because their service has reached its hourly
+    /// limit. The service's next summary message counts them.</summary>
     public long WithheldKinds { get; init; }
 
-    /// <summary>Keeps only the findings of host checks, because other alerts come from settings that the node no longer
-    /// has.</summary>
+    /// <summary>Returns a listing with only the findings of host checks, for a node without alerting settings. Any
+    /// other alerts there are left over from settings that were removed.</summary>
     public AlertListing SelectFindings() => Empty with
     {
         Active = [.. Active.Where(HostCheckKind.IsFinding)], Resolved = [.. Resolved.Where(HostCheckKind.IsFinding)],

@@ -21,8 +21,8 @@ internal sealed class AlertMerge
 
     /// <param name="target">Its records are changed in place, because a message with them may be in flight.</param>
     /// <param name="source">Must not be used afterwards.</param>
-    /// <param name="isTargetLive">Whether the target is being evaluated, and so is up to date whenever it was last
-    /// saved.</param>
+    /// <param name="isTargetLive">Whether the target is being evaluated. It is then up to date, no matter when it was
+    /// last saved.</param>
     public AlertMerge(AlertMemory target, AlertMemory source, bool isTargetLive, long now)
     {
         _target = target.Snapshot;
@@ -125,8 +125,9 @@ internal sealed class AlertMerge
     private List<AlertRecord> JoinById(List<AlertRecord> own, List<AlertRecord> others)
     {
         var added = others.ToDictionary(alert => alert.Incident);
-        // Correct the offset between the two writers' clocks. Its estimate includes the delay of a message, and the
-        // firing time of an incident that both states have reveals that error.
+        // The source's times were converted with an estimate of the offset between the two writers' clocks, which is
+        // wrong by the delay of a message. For an incident that both states have, the difference between its two firing
+        // times is that error. Keep it by alert key, to correct the source's other times.
         var clockErrors = new Dictionary<string, long>();
         foreach (var alert in own)
         {
@@ -236,8 +237,8 @@ internal sealed class AlertMerge
         Join(alert, earlier, earlier.ResolvedAt);
     }
 
-    /// <summary>Keeps an alert that the other writer has resolved as pending, so that it fires again at once if its
-    /// condition still holds here.</summary>
+    /// <summary>If the merge has resolved a firing alert because the other writer had resolved it, adds a pending alert
+    /// with the same start time. That alert fires at once if its condition still holds here.</summary>
     private void KeepPendingTime(AlertRecord alert)
     {
         if (HostCheckKind.IsFinding(alert) || _target.Active.ContainsKey(alert.Key)) return;

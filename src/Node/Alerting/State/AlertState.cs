@@ -12,8 +12,9 @@ namespace Weir.Node.Alerting.State;
 /// do no I/O. On a writer that does not evaluate, it holds a replica. Thread-safe.</summary>
 internal sealed class AlertState
 {
-    /// <summary>How often changes that are not urgent are saved. Together with the hosts' reporting delay, a kill then
-    /// loses at most 10 s of counts.</summary>
+    /// <summary>How often changes that are not urgent are saved. If the evaluator is killed, it loses the counts that
+    /// it has received since the last save. A killed host loses the counts of one report interval, which is at most 10
+    /// s.</summary>
     private const long SaveEveryMs = 4000;
 
     private readonly Lock _gate = new();
@@ -79,8 +80,9 @@ internal sealed class AlertState
         Wake.Set();
     }
 
-    /// <summary>Enables notifications about systemd units on new storage, where host notifications cannot predate them.
-    /// A writer that joins a fleet replaces this with the fleet's state.</summary>
+    /// <summary>Lets the notifications of host checks include systemd units by default. Call this only for new storage:
+    /// an upgraded node may have turned these notifications on before Weir checked units. A writer that joins a fleet
+    /// replaces this value with the fleet's.</summary>
     public void NoteNewStorage()
     {
         lock (_gate) _memory.Snapshot.SendsUnitFindings = true;
@@ -301,8 +303,8 @@ internal sealed class AlertState
         if (!isSaved) Wake.Set();
     }
 
-    /// <summary>Merges the alerts and silences of another writer. A replica takes everything else from the newer state.
-    /// </summary>
+    /// <summary>Merges the alerts and silences of another writer. A writer that does not evaluate also takes everything
+    /// else, such as counts and rules, from the other state if that is newer or comes from the evaluator.</summary>
     /// <param name="sentAt">The time by the other writer's clock; 0 if it was not sent.</param>
     public void Merge(AlertSnapshot other, bool isFromEvaluator, long sentAt)
     {
@@ -366,7 +368,8 @@ internal sealed class AlertState
         ? _rules : _rules = new RuleSet(_settings, _memory.Snapshot, now);
 
     /// <summary>Reads the clock. After a clock step, it shifts the stored times so that everything keeps its age, and
-    /// begins a new term without a downtime.</summary>
+    /// discards the <see cref="Evaluator"/>. It also updates the time of the last save, so that the next
+    /// <see cref="Evaluator"/> does not assume a downtime.</summary>
     private long ReadClock()
     {
         var now = _clock.Read(out var stepMs);

@@ -27,7 +27,8 @@ internal sealed class CountReporter
     private bool _isAsked, _isComplete, _isExpecting;
     private long _sentAt;
 
-    /// <summary>The counters that are still read while some sources are behind; null if none is behind.</summary>
+    /// <summary>The ids of the counters whose lines have all come from sources that are neither blocked nor lagging;
+    /// null while no source is blocked or lagging.</summary>
     private List<string>? _readCounters;
 
     private bool _hasSourceNews;
@@ -129,8 +130,9 @@ internal sealed class CountReporter
             Describe(report, isRepeat);
             (bytes, _isAsked, _sentAt) = (report.ToByteString(), false, _time.GetTimestamp());
 
-            // Counts are written to disk only while they cannot be delivered. From then on, they must be saved with
-            // their report's id.
+            // Write the counts to disk only if a report has to be repeated, or at a stop. Once the file has counts that
+            // were not yet in a report, the report that takes them must be saved with its id, so that they are not
+            // counted twice after a restart.
             stored.Counters = _counters;
             if (isRepeat || isLast || _saved.Pending.Count > 0)
             {

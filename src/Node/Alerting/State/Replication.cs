@@ -55,8 +55,8 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
             IsFromEvaluator = isEvaluator, ClockMs = now, KindsGeneration = state.KindsGeneration,
         };
 
-        // Send the known kinds of errors only to writers that lack the current ones, because they are large and change
-        // rarely.
+        // The known kinds of errors are large and change rarely. Send them only when they have changed on the
+        // evaluator, and to writers that are new, have restarted or have reported an older generation.
         HashSet<string> behind;
         lock (_gate) (behind, _behind) = (_behind, []);
         var isChanged = isEvaluator && header.KindsGeneration != _sentGeneration;

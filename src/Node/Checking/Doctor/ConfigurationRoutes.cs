@@ -27,9 +27,10 @@ internal sealed record ConfigurationAnswer(
     public IReadOnlyList<Problem> Notes { get; } = Notes ?? [];
 }
 
-/// <summary>Serves <c>/api/v1/configuration</c> for this node. Each request reads and checks the files on
-/// disk.</summary>
-/// <param name="path">Null if the node runs the built-in configuration.</param>
+/// <summary>Serves <c>/api/v1/configuration</c> for this node. The files on disk are read and checked anew for each
+/// request that compares them.</summary>
+/// <param name="path">Null if the node runs the built-in configuration, or is a managed host that runs a
+/// revision.</param>
 /// <param name="reader">Creates a reader that reports all mistakes, including those that do not prevent
 /// loading.</param>
 internal sealed class ConfigurationRoutes(ConfigurationState state, string? path, Func<ConfigurationReader> reader)

@@ -24,8 +24,8 @@ internal static class VariableFindings
 
     /// <param name="service">The settings of the systemd service, or null to check a file with the caller's
     /// environment.</param>
-    /// <param name="isOffline">Whether the file is for another machine. The receiver's URL is a secret, which is
-    /// missing here.</param>
+    /// <param name="isOffline">Whether the file is for another machine. There is then no warning that a variable needs
+    /// <c>WEIR_NOTIFY_URL</c>, because that URL is a secret, and is expected to be missing here.</param>
     public static IEnumerable<Diagnostic> List(ReadConfiguration read, ServiceSettings? service, bool isOffline)
     {
         // An invalid configuration has not read all of its variables, so they would wrongly be reported as unused.
