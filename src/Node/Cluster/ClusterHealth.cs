@@ -5,7 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>Reports a duplicate node id, orphaned lanes and broker faults as unhealthy components.</summary>
+/// <summary>Reports these problems as unhealthy components: a duplicate node id, broker faults, and orphaned lanes,
+/// which are lanes whose endpoint is no longer configured.</summary>
 /// <param name="broker">Null if the node uses no broker.</param>
 /// <param name="hasTwin">Whether another node has this node's id.</param>
 /// <param name="lanes">Lists the lanes of this node and of its shards.</param>
@@ -36,8 +37,8 @@ internal sealed class ClusterHealth(
         }
     }
 
-    /// <summary>Reports orphaned lanes with a backlog. No data is lost, but an operator has to decide where it
-    /// goes.</summary>
+    /// <summary>Reports the lanes that have a backlog for an endpoint that is no longer configured. No data is lost,
+    /// but an operator has to decide where the backlog goes.</summary>
     private IEnumerable<ComponentState> Orphans() => lanes()
         .Where(lane => lane is { State: LaneState.Orphaned, BacklogFragments: > 0 })
         .GroupBy(lane => LanePauses.IdOf(lane.Lane)).Take(OrphansMax).Select(lane =>

@@ -76,7 +76,8 @@ internal sealed record ClusterLinks(
     /// <summary>Admin API routes that only this kind of node has.</summary>
     public IReadOnlyList<IAdminRoutes> Routes { get; init; } = [];
 
-    /// <summary>Tests the node's network paths for <c>weir cluster check</c>; null outside a fleet.</summary>
+    /// <summary>Tests the node's network paths for <c>weir cluster check</c>. Null on a standalone node and in a
+    /// RabbitMQ fleet.</summary>
     public INodeService? PathTests { get; init; }
 
     /// <summary>Middleware that sees each request to the admin endpoint first. Null if there is none.</summary>

@@ -105,7 +105,7 @@ internal sealed class ClusterPart
 
     public NodeService Service { get; }
 
-    /// <summary>Counts the node's crashes and kills. Null for a node without storage.</summary>
+    /// <summary>Counts the node's crashes and kills. Null only in tests.</summary>
     public UncleanExits? Exits { get; init; }
 
     /// <summary>Returns the state of the centrally managed configuration. Null unless this node is a managed
@@ -120,7 +120,8 @@ internal sealed class ClusterPart
     public IReadOnlyList<ComponentState> Shown =>
         [.. Exits?.Shown ?? [], .. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
 
-    /// <returns>The last hour in which the node has read lines for Loki, in Unix milliseconds; 0 for none.</returns>
+    /// <returns>The start of the last hour in which the node has read lines for Loki, in Unix milliseconds, or 0 if
+    /// there is none. If the ledger cannot be read, the current time.</returns>
     public async Task<long> FindLastLinesAsync()
     {
         try

@@ -3,8 +3,8 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>The id of a node. It is generated once and stored in the spool's folder, because fragment ids restart with
-/// a new spool.</summary>
+/// <summary>The id of a node. It is generated once and stored in the spool's folder, so that a new spool gives the node
+/// a new id. That is needed because a new spool numbers its fragments from the start again.</summary>
 /// <param name="MadeAt">When the node first used this spool.</param>
 internal readonly record struct NodeIdentity(string Id, DateTimeOffset MadeAt)
 {

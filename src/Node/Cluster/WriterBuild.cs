@@ -11,8 +11,8 @@ internal static partial class WriterBuild
 {
     private const string HandedOver = WeirVariables.HandedOver;
 
-    /// <summary>Whether the native build has handed this process over, and so has already done the steps before the
-    /// node's start.</summary>
+    /// <summary>Whether this process began as the native build, which then executed the writer binary in its place. The
+    /// native build has then already done the steps before the node's start, such as the enrolment.</summary>
     public static bool HasTakenOver => Environment.GetEnvironmentVariable(HandedOver) is not null;
 
     /// <summary>Whether this binary can be a writer.</summary>
@@ -45,7 +45,8 @@ internal static partial class WriterBuild
     {
         if (IsThis) return;
         Demand();
-        // Pass the original arguments, because argv[0] may determine which program's flags they are.
+        // Pass the original arguments, including argv[0]: if the program was started as alloy or promtail, the
+        // arguments are read as the flags of that program.
         var arguments = File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1];
         _ = SetVariable(HandedOver, "1", overwrite: 1);
         _ = Execute(Program, [.. arguments, null]);

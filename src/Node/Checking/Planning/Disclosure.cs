@@ -2,8 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Node.Checking.Planning;
 
-/// <summary>Masks the candidate's output, so that a plan reveals no text that the running pipeline drops or redacts.
-/// A token is shown only if each of its words occurs in text that is already disclosed.</summary>
+/// <summary>Masks the output of a candidate configuration, so that a plan reveals no text that the running pipeline
+/// drops or redacts. The output is split into tokens at spaces, quotes and separators. A token such as
+/// <c>jane@example.com</c> is shown only if each of its words occurs in the already disclosed text of this instance or
+/// of its parent.</summary>
 internal sealed partial class Disclosure(IEnumerable<string> disclosed, Disclosure? parent = null)
 {
     public const string Mask = "***";

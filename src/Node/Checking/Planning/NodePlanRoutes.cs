@@ -19,8 +19,8 @@ internal sealed record NodePlanSetup(string KeyFolder, bool RunsFolder);
 /// <summary>Serves <c>/api/v1/plan</c>, which predicts the effect of a candidate configuration on this node
 /// alone.</summary>
 /// <remarks>Access to the API does not include the right to configure the node. Even the counts of a plan would let a
-/// candidate test guesses about files, variables and redacted text. So without a proof, the candidate must be the text
-/// that a reload would read.</remarks>
+/// candidate test guesses about files, variables and redacted text. So unless the request is signed with the
+/// <see cref="PlanKey"/>, the candidate must be the text that a reload would read.</remarks>
 internal sealed class NodePlanRoutes(
     HostPlanner planner, NodeSettings settings, ConfigurationState state, string name,
     Func<ConfigurationReader> createReader) : IAdminRoutes

@@ -45,8 +45,8 @@ internal sealed class ReplayComparison(
                 if (old[0].IsError) service.DroppedErrors += weight;
                 service.DroppedBy.UnionWith(_stricterRules[line.Input].DefaultIfEmpty("the change to its source"));
             }
-            // Show no example of a record that the sample has cut, because the running pipeline may redact a whole
-            // record but miss a part of it.
+            // Show no example of a multiline record that the start or end of the sample has cut. A redaction rule that
+            // matches the whole record may not match a part of it, so the example could reveal a secret.
             if (!before.Partial.Contains(index) && !old.SequenceEqual(next)) AddExample(service, old, next, disclosure);
         }
     }

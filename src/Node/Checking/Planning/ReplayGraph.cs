@@ -150,8 +150,9 @@ internal sealed class ReplayGraph : IAsyncDisposable
         return batch;
     }
 
-    /// <summary>Removes the references and options of the node's settings blocks and of <c>otelcol.receiver.loki</c>,
-    /// because they take no part in a replay.</summary>
+    /// <summary>Removes the references and options of the blocks without a label, except <c>remotecfg</c>, and of
+    /// <c>otelcol.receiver.loki</c>. Those blocks are settings of the node, which a replay does not use. The receiver
+    /// is treated as a destination, so the <c>otelcol</c> components after it are not needed.</summary>
     private static ComponentPlan Detach(ComponentPlan plan) =>
         plan.Name == Bridge || (plan.Id == plan.Name && plan.Name != RemotecfgOptions.BlockName)
             ? plan with { References = [], Evaluate = _ => new PlanResult(plan.Name, []) } : plan;
@@ -173,8 +174,8 @@ internal sealed class ReplayGraph : IAsyncDisposable
     /// <returns>Null if the component would have to run to have exports.</returns>
     private object? FindExports(string name, IComponentHost host, object options)
     {
-        // Reuse the exports of running components that export only data. A running receiver would deliver the replayed
-        // lines.
+        // Reuse the exports of running components that export only data, such as targets. Never reuse an exported
+        // receiver, because the replayed lines would then really be delivered.
         var isReusable = name.Split('.')[0] is "discovery" or "local" or "remote" or "import" or "remotecfg";
         if (isReusable && _running.FirstOrDefault(one => OptionEquality.AreEqual(one.Options, options)) is { } same)
             return same.Exports;

@@ -3,7 +3,8 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Node.Checking.Planning;
 
-/// <summary>Reads the arguments that all kinds of log sources have in common.</summary>
+/// <summary>Reads and compares the arguments of log sources by name, such as <c>forward_to</c>, whatever the type of
+/// the source's options is.</summary>
 internal static class SourceArguments
 {
     private static readonly string[] Replayed = ["forward_to", "targets", "file_match", "labels", "relabel_rules"];

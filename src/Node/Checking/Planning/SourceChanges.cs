@@ -99,8 +99,9 @@ internal sealed class SourceChanges
         return choices[0];
     }
 
-    /// <summary>Returns the candidate's readers that correspond to <paramref name="current"/>. Each running reader of
-    /// an input has its own sample, so each new reader is matched to exactly one of them.</summary>
+    /// <summary>Returns the candidate's readers of an input that take the place of <paramref name="current"/>. If
+    /// several sources read the input now, its lines are sampled once for each of them. Each of the candidate's readers
+    /// is therefore matched to exactly one running reader, so that it gets each line only once.</summary>
     private static List<InputReader> Match(InputReader current, List<InputReader> before, List<InputReader> after)
     {
         var unused = before.ToList();
@@ -131,8 +132,9 @@ internal sealed class SourceChanges
         };
     }
 
-    /// <summary>Finds the candidate's source with the same id, or else a new one that reads the same journal, topic or
-    /// port.</summary>
+    /// <summary>Finds the candidate's source with the same id. For a source without targets, falls back to a new source
+    /// of the same type whose arguments differ only in its labels, relabel rules or <c>forward_to</c>, and which
+    /// therefore reads the same journal, topic or port.</summary>
     private ComponentState? FindSuccessor(ComponentState source) => _after.GetValueOrDefault(source.Id)
         ?? (SourceInputs.HasTargets(source) || source.Options is null ? null : _after.Values.FirstOrDefault(one =>
             one.Name == source.Name && !_before.ContainsKey(one.Id) && one.Options is not null

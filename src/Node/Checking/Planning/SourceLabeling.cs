@@ -57,7 +57,9 @@ internal sealed class SourceLabeling
             (new(before, first), second is null ? null : new(after, second));
     }
 
-    /// <summary>Whether the candidate may keep lines or labels that the source removes before the sample.</summary>
+    /// <summary>Whether the candidate removes or changes a relabel rule of the source that can drop lines or labels,
+    /// such as <c>drop</c> or <c>labeldrop</c>. Those rules run before lines are sampled, so the sample lacks the data
+    /// that the candidate would keep.</summary>
     public static bool RemovesFilter(ComponentState before, ComponentState after) =>
         new SourceLabeling(before, before.Options!)._rules.Except(new SourceLabeling(after, after.Options!)._rules)
             .Any(rule => !IsAssignment(rule));

@@ -6,8 +6,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster forget</c> retires nodes that were permanently removed. For several hosts or a state, it
-/// shows the data that would be given up, and asks for confirmation.</summary>
+/// <summary><c>weir cluster forget</c> retires nodes that were permanently removed. When it is given several hosts or
+/// <c>--state</c>, it shows the undelivered data that would be given up, and asks for confirmation.</summary>
 internal static class ForgetCommand
 {
     /// <summary>The maximum number of ids in one request, because the request line is limited to 8 KiB.</summary>

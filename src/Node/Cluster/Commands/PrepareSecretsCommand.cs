@@ -13,8 +13,8 @@ namespace Weir.Node.Cluster.Commands;
 /// <seealso href="docs/decisions/0074-helm-chart.md"/>
 internal static class PrepareSecretsCommand
 {
-    /// <summary>Ten years, so that new Kubernetes nodes can still join long after the last upgrade has renewed the
-    /// token.</summary>
+    /// <summary>Ten years. The Helm chart renews the token only at an upgrade, and new Kubernetes nodes must be able to
+    /// join long after that.</summary>
     private static readonly TimeSpan HostTokenLife = TimeSpan.FromDays(3650);
 
     public static Command Create()

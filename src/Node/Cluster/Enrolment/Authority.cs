@@ -183,7 +183,8 @@ internal sealed class Authority
     {
         var signed = token.Clone();
         signed.Signature = ByteString.Empty;
-        // With a separate key, an older writer rejects named tokens, whose revocation it would ignore.
+        // Named tokens are signed with a separate key, so that a writer of an older release rejects them. Such a writer
+        // would otherwise accept a named token even after its revocation.
         var key = _secrets[^1].Derive(token.Id.Length > 0 ? "named tokens" : "tokens");
         return HMACSHA256.HashData(key, signed.ToByteArray())[..SignatureBytes];
     }

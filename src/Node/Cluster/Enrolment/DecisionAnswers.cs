@@ -2,11 +2,13 @@ namespace Weir.Node.Cluster.Enrolment;
 
 /// <summary>A host that has joined the cluster.</summary>
 /// <param name="Since">When the host joined, or was revoked.</param>
-/// <param name="Status">alive, stopped, missing, retired or unknown. Null from a writer of release 0.2.</param>
+/// <param name="Status">alive, stopped, missing, rejected, retired or unknown. Null from a writer of release
+/// 0.2.</param>
 /// <param name="BacklogBytes">The compressed size of the backlog at the host's last report.</param>
 /// <param name="HasUndeliveredData">Whether the host has a backlog, or left dead letters, held lines or unread data
 /// behind.</param>
-/// <param name="IsLowerBound">Whether <c>LastSeen</c> and <c>BacklogBytes</c> are only lower bounds.</param>
+/// <param name="IsLowerBound">Whether <c>LastSeen</c> and <c>BacklogBytes</c> are only lower bounds, because no writer
+/// saw the host depart.</param>
 /// <param name="IsProblem">Whether <c>weir status</c> reports the host as a problem.</param>
 internal sealed record EnrolledHost(
     string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
@@ -39,8 +41,8 @@ internal sealed record HostRevoked(
 internal sealed record NodeForgotten(
     string Id, string Name, bool IsStored, long BacklogBytes = 0, IReadOnlyList<string>? UnreachedWriters = null);
 
-/// <param name="Hosts">The forgotten hosts, in their previous state. Hosts that are running or retired are left
-/// out.</param>
+/// <param name="Hosts">The forgotten hosts, in their previous state. Running hosts are left out. So are retired hosts,
+/// unless they are still recorded as the watcher of a Kubernetes cluster.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 /// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
 internal sealed record HostsForgotten(

@@ -21,8 +21,8 @@ internal sealed class Membership
     /// it would accept the first key.</summary>
     private const uint RotatedVersion = 2;
 
-    /// <summary>How many addresses are kept of writers that a new directory omits. After an outage, they may be the
-    /// first to return.</summary>
+    /// <summary>The maximum number of writer addresses that a node keeps although they are missing from the latest list
+    /// that a writer has sent. After an outage, those writers may be the first to return.</summary>
     private const int FormerWritersMax = 16;
 
     private readonly Lock _gate = new();
@@ -47,7 +47,8 @@ internal sealed class Membership
     /// <summary>The current snapshot. Do not modify it: use <see cref="Change"/>.</summary>
     public StoredMembership Stored => _stored;
 
-    /// <summary>The fingerprint of the cluster key in the certificate that is on disk.</summary>
+    /// <summary>The fingerprint of the cluster key in the certificate that is on disk; "" if that is the cluster's
+    /// first key.</summary>
     public string SavedFingerprint { get; private set; }
 
     public bool IsWriter => _stored.Key is not null;
@@ -131,8 +132,9 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>Merges a directory from a writer into the stored one. A destination that it omits keeps its endpoints,
-    /// because their writers may be starting or stopping.</summary>
+    /// <summary>Merges the fleet directory that a writer has sent, which lists the writers' addresses and endpoints,
+    /// into the stored one. A destination that is missing from the new directory keeps its stored endpoints, because
+    /// the writers that have them may be starting or stopping.</summary>
     /// <returns>Whether the stored directory has changed.</returns>
     public bool Learn(FleetDirectory told) => Change(stored =>
     {

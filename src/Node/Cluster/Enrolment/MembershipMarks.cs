@@ -9,8 +9,8 @@ internal static class MembershipMarks
 {
     public static bool IsRevoked(Membership member) => File.Exists(GetPath(member, Refusals.Revoked));
 
-    /// <summary>Whether a writer has reported two hosts with this certificate. It cannot tell the original from the
-    /// copy.</summary>
+    /// <summary>Whether a writer has reported that two hosts use this certificate, because a storage folder was copied.
+    /// A true result does not tell whether this host is the original or the copy.</summary>
     public static bool IsCopied(Membership member) => File.Exists(GetPath(member, Refusals.Twin));
 
     /// <summary>Stores a mark if the host was rejected as revoked or copied. Ignores all other reasons.</summary>

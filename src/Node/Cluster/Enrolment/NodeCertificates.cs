@@ -18,7 +18,8 @@ internal static class NodeCertificates
     /// <summary>The OID of the extension that holds an <see cref="Endorsement"/>.</summary>
     public const string EndorsementOid = GrantOid + ".1";
 
-    /// <summary>The maximum number of signatures in an endorsement.</summary>
+    /// <summary>The maximum number of signatures in an <see cref="Endorsement"/>. After a key rotation, each of the
+    /// latest cluster keys adds one signature to a new certificate.</summary>
     public const int SignaturesMax = 8;
 
     /// <summary>The maximum length of a node's name, in characters.</summary>

@@ -5,7 +5,8 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <summary>Compares a token with the membership of an enrolled node.</summary>
 internal static class TokenMismatch
 {
-    /// <returns>The difference and its remedy; null when the token matches.</returns>
+    /// <returns>How the token differs from the membership, with the remedy. Null if the token matches. Tenants and
+    /// addresses are not compared for a writer, or for a token from before the host's last key rotation.</returns>
     public static string? Find(Membership member, TokenContent token)
     {
         const string Leave = "to use it, run `weir cluster leave` first";

@@ -4,8 +4,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>Enrols a running host again with its configured token, if its certificate has expired, it has missed a
-/// key rotation, or its known addresses answer as the token's cluster. Logs any other mismatch.</summary>
+/// <summary>Enrols a running host again with its configured token when no writer accepts the host, in three cases: its
+/// certificate has expired, it has missed a key rotation, or the token's cluster has replaced the host's own at the
+/// known writer addresses. Any other mismatch between the token and the membership is only logged.</summary>
 /// <param name="isLinked">Whether a writer accepts the current certificate.</param>
 /// <param name="replaced">Called after the membership has changed.</param>
 internal sealed class TokenWatcher(
@@ -60,7 +61,8 @@ internal sealed class TokenWatcher(
         return null;
     }
 
-    /// <summary>True when a known address answers as the token's cluster, and none as the host's own.</summary>
+    /// <summary>Whether a writer of the token's cluster answers at one of the host's known writer addresses, and no
+    /// writer of the host's own cluster answers at any of them.</summary>
     private async Task<bool> IsClusterReplacedAsync(TokenContent token, CancellationToken cancel)
     {
         var (own, other) = (Trust.Of(member.Stored), Trust.Of(token));

@@ -25,8 +25,10 @@ internal sealed record Trust(ByteString Cluster, Endorsement? Rotated = null)
         return new Trust(stored.Authority, NodeCertificates.ReadEndorsement(certificate));
     }
 
-    /// <summary>Whether the certificate belongs to a trusted writer. A writer that was confirmed for a rotation is
-    /// identified by its own key, so it is trusted before it has the new cluster key.</summary>
+    /// <summary>Whether the certificate belongs to a trusted writer. After a key rotation, the certificate must be
+    /// signed with the new cluster key, unless the operator has confirmed that writer's id for the rotation. An id is
+    /// derived from the writer's own key, so a confirmed writer can be trusted before it has the new cluster
+    /// key.</summary>
     public bool IsWriter(X509Certificate2? shown) => NodeCertificates.Read(shown, Cluster) is { IsWriter: true } writer
         && (Rotated is null || Rotated.ConfirmedWriters.Contains(writer.Id)
             || NodeCertificates.IsEndorsed(shown!, Rotated.Signer));

@@ -9,8 +9,8 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>A gRPC channel to one writer address. It connects on demand, and accepts only a writer of the node's own
-/// cluster. The server's host name is not checked.</summary>
+/// <summary>A gRPC channel to one writer address. It connects on demand. If it is given a <see cref="Trust"/>, it
+/// accepts only a writer of that cluster. The server's host name is not checked.</summary>
 internal sealed class WriterChannel : IDisposable
 {
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(3);

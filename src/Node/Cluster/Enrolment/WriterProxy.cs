@@ -25,7 +25,8 @@ internal static class WriterProxy
         proxy = null;
         var text = string.IsNullOrEmpty(given) ? Environment.GetEnvironmentVariable(Variable) : given;
         if (string.IsNullOrEmpty(text)) return true;
-        // After an unescaped / ? or # in a password, its start would be parsed as the port, and appear in errors.
+        // Reject a URL with a path, query or fragment. If a password contains an unescaped / ? or #, the start of the
+        // password would be parsed as the port, and would appear in error messages.
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url)
             || url is not { Scheme: "http", PathAndQuery: "/", Fragment: "" }) return false;
         proxy = ConfiguredProxy.From(new ProxyOptions { Url = text });

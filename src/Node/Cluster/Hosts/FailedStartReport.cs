@@ -6,8 +6,8 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>Tells a writer that this host cannot start. Its last run may have stopped normally, and before the
-/// configuration was changed, so the fleet would otherwise look healthy.</summary>
+/// <summary>Tells a writer that this host cannot start. Without the report, the fleet would look healthy if the host
+/// had stopped normally, and its configuration was broken only afterwards.</summary>
 internal static class FailedStartReport
 {
     /// <summary>The exit waits this long for the report. It is enough to skip two unreachable writers.</summary>

@@ -4,10 +4,10 @@ using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>The stream of one lane, from the host's spool to a writer.</summary>
-/// <remarks>No stage prefetches, so the sink's demand for one element is the lane's one offer in flight: the spool is
-/// read again only after the acknowledgement. The native build needs the graph fused, with reference types as
-/// elements.</remarks>
+/// <summary>The Akka stream that moves the fragments of one lane from the host's spool to a writer.</summary>
+/// <remarks>No stage prefetches, and the sink requests one element at a time. A lane therefore has one offer in flight,
+/// and the spool is read again only after that offer is acknowledged. The native build needs the graph to be fused, and
+/// its elements to be reference types.</remarks>
 internal static class HostGraph
 {
     /// <returns>The acknowledged attempts. The stream ends only when a step throws or is cancelled.</returns>

@@ -20,7 +20,8 @@ internal sealed class HostSide : IDisposable
     private readonly Signal _learned = new();
     private readonly StoredMembership _saved; // the membership as it was at startup
 
-    /// <param name="linkTrouble">Returns why no writer has sent its endpoints, or null if one has.</param>
+    /// <param name="linkTrouble">On a host, returns why it has no link to a writer, or null while it has one. On a
+    /// writer, returns a fault until the writer has tried to read its journal.</param>
     public HostSide(
         Membership member, IMaterializer streams, Func<Fault?> linkTrouble, NodeEvents events, TimeProvider time,
         ConfiguredProxy? proxy = null)
@@ -54,8 +55,9 @@ internal sealed class HostSide : IDisposable
             Learn(new FleetDirectory { Writers = { _member.Stored.Directory?.Writers ?? [], address } });
     }
 
-    /// <summary>Accepts a directory from a writer. It is applied in the background, because a slow spool must not block
-    /// the link.</summary>
+    /// <summary>Accepts the fleet directory from a writer, which lists the writers' addresses and endpoints. The
+    /// endpoints are applied to the lanes in the background, because a slow spool must not block the link to the
+    /// writer.</summary>
     public void Learn(FleetDirectory directory)
     {
         _member.Learn(directory);

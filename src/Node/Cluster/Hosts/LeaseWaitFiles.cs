@@ -5,7 +5,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>Keeps one small file for each lane that waits for a lease.</summary>
+/// <summary>Keeps one small file for each lane that waits for a lease to end, so that a restart does not begin the wait
+/// again. A lease allows one writer to push an offer for a limited time.</summary>
 /// <remarks>Times are stored as monotonic timestamps, so a step of the wall clock has no effect. A file is valid only
 /// until the next reboot, so it needs no fsync.</remarks>
 /// <param name="clock">Identifies the monotonic clock; null if that is unknown, and then nothing is stored.</param>

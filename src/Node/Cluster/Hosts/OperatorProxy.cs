@@ -26,8 +26,8 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
         "services", "hosts", "logs", "tokens", "history", "config", "alerts", "series",
     ];
 
-    /// <summary>The writer that answered last. Requests stay with it, because only the writer that runs a check knows
-    /// its progress.</summary>
+    /// <summary>The address of the writer that answered last. Later requests go to the same writer, because only the
+    /// writer that runs a <c>weir cluster check</c> knows its progress.</summary>
     private volatile string? _answered;
 
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>

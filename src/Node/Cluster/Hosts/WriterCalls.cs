@@ -17,8 +17,8 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
     /// addresses often.</summary>
     private const int ChannelsMax = 256;
 
-    /// <summary>A connection counts as silent after this time. Even on a slow link, a writer sends a message every 4 s
-    /// while it has an offer.</summary>
+    /// <summary>A connection counts as silent when no message has arrived on it for this long. Even on a slow link, a
+    /// writer sends a message every 4 s while it has an offer.</summary>
     private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(6);
 
     private readonly Dictionary<string, Connection> _connections = new(StringComparer.Ordinal);
@@ -60,8 +60,9 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
         return await WriterChannel.ProbeAsync(address, Trust.Of(member.Stored), GetCertificate(), proxy, cancel);
     }
 
-    /// <summary>If nothing has arrived from this address, the next calls get a new connection. A load balancer keeps
-    /// the old one open after its writer has died. Open calls go on, because the link may only be slow.</summary>
+    /// <summary>Handles a call that has timed out. If no message has arrived from this address for
+    /// <see cref="SilentAfter"/>, later calls get a new connection, because a load balancer keeps the old connection
+    /// open after its writer has died. Open calls continue, because the network may only be slow.</summary>
     public void NoteTimeout(string address)
     {
         lock (_connections)

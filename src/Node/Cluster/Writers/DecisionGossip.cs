@@ -60,7 +60,8 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
                 _seen[changed.Key.Id] = set;
                 foreach (var decision in set.All) decisions.Merge(decision);
                 break;
-            default: break; // a write that has not reached all members is still gossiped
+            // Ignore the results of writes: gossip also spreads a write that has not reached all members.
+            default: break;
         }
     }
 

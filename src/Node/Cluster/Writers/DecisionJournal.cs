@@ -17,8 +17,8 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
     /// <summary>The number of decisions between two snapshots, and so roughly the most that a start replays.</summary>
     public const int SnapshotEvery = 10_000;
 
-    /// <summary>Each this many bytes of a decision count as one more decision towards the next snapshot. Ledger totals,
-    /// for example, are large.</summary>
+    /// <summary>A large decision, such as one with ledger totals, brings the next snapshot closer: it counts as one
+    /// more decision for each full block of this many bytes.</summary>
     private const int DecisionBytes = 1024;
 
     private static readonly TimeSpan RestartMin = TimeSpan.FromSeconds(1);
@@ -35,7 +35,7 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
     private long _extraSinceSnapshot; // extra weight of large events since the last snapshot
     private long _snapshotAt; // sequence number of the last snapshot attempt
     private long _keptAt; // sequence number of the last stored snapshot
-    private long _gaps; // unused sequence numbers after that snapshot, found at the recovery
+    private long _gaps; // unused sequence numbers after the last stored snapshot, found at the recovery
     private long _replayed;
     private int _pending; // events that are being written
     private volatile bool _isRecovered;
@@ -125,7 +125,9 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
             case SaveSnapshotFailure unrepaired when _repair is not null:
                 Fail(unrepaired.Cause);
                 break;
-            // Akka logs a failed snapshot or deletion. The events are still stored, and the next snapshot tries again.
+            // A decision that is already stored and a successful deletion need no action. A failed snapshot or deletion
+            // goes to the default case, and Akka logs it. The events are then still stored, and the next snapshot tries
+            // again.
             case ClusterDecision or DeleteMessagesSuccess or DeleteSnapshotsSuccess: break;
             case Flush flush: // requeue it behind the decisions that the recovery has posted
                 Self.Forward(new Queued(flush));
@@ -141,7 +143,8 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        // Apply the decisions read before a damaged event. Not after a timeout: the next attempt can read all.
+        // If an event is damaged, apply the decisions that were read before it. After a timeout, apply nothing yet,
+        // because the next attempt can read the whole journal.
         if (!JournalDatabase.IsTimeout(reason)) _stored.MergeInto(decisions);
         health.NoteRecoveryFailure(reason);
     }
@@ -273,8 +276,9 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
         SaveSnapshot(_stored.CreateSnapshot());
     }
 
-    /// <summary>Deletes what the previous snapshot covers, but keeps that snapshot and the later events. The first
-    /// snapshot thus deletes nothing, so a downgrade to release 0.2, which reads only events, stays possible.</summary>
+    /// <summary>Deletes the events that the previous snapshot covers and all older snapshots, but keeps the previous
+    /// snapshot and the later events. The first snapshot thus deletes nothing, so a downgrade to release 0.2, which
+    /// reads only events, stays possible until the second snapshot.</summary>
     private void DeleteUpTo(long previous)
     {
         if (previous == 0) return;

@@ -10,8 +10,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Exchanges decisions with other writers directly, where gossip would be too late: before this writer serves
-/// anybody, and when a token is created or revoked.</summary>
+/// <summary>Exchanges decisions with other writers directly over gRPC, where gossip would be too late. It fetches their
+/// decisions before this writer serves anybody, and sends them urgent ones, such as a new token, a revocation, a tenant
+/// limit or a rollout.</summary>
 internal sealed class DecisionSync(
     Membership member, HostSide side, WriterCluster cluster, Decisions decisions, KnownWriters writers,
     WriterKeys keys, JournalHealth journal, IProcessLog log, TimeProvider time)
@@ -123,8 +124,8 @@ internal sealed class DecisionSync(
         await fetchingKey;
         if (keys.IsLeftOut || start == FirstStart.Done || replies.Contains(Reply.Complete)) return true;
         if (replies.Contains(Reply.OlderRelease)) return await cluster.TryReadDecisionsAsync(cancel);
-        // Found a new cluster only if every known address answers, and no writer has decisions. An answer from this
-        // writer alone proves nothing, because the address may be a load balancer.
+        // Start a new cluster only if every known address answers, and no writer has decisions. It is not enough that
+        // only this writer itself answers, because the address may be a load balancer with other writers behind it.
         return start == FirstStart.Founding && !replies.Contains(Reply.None)
             && (replies.Count == 0 || replies.Contains(Reply.Incomplete));
     }

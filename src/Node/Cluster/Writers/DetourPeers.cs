@@ -6,8 +6,8 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Sends requests over gRPC to the linked writers, for detours around an endpoint that this writer cannot
-/// reach.</summary>
+/// <summary>Sends detour requests over gRPC to the writers that have a link to this one. A detour request asks another
+/// writer to test an endpoint that this writer cannot reach, and to serve its lanes instead.</summary>
 internal sealed class DetourPeers(KnownWriters known, WriterCalls calls, TimeProvider time) : IDetourPeers
 {
     private static readonly TimeSpan AnswerWithin = EndpointTest.Within + TimeSpan.FromSeconds(2);

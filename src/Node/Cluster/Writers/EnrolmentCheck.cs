@@ -27,8 +27,9 @@ internal sealed class EnrolmentCheck(Decisions decisions, TokenRegistry tokens, 
         return decisions.IsRevoked(NodeCertificates.IdOf(key)) ? Refusals.Revoked : null;
     }
 
-    /// <summary>Checks whether the token is revoked or expired. Its signature is already verified, so an outsider
-    /// cannot affect <c>weir status</c> through a rejection here.</summary>
+    /// <summary>Checks whether the token is revoked or expired. A host that is rejected here is reported in <c>weir
+    /// status</c>. An outsider cannot cause such a report, because the token's signature has already been
+    /// verified.</summary>
     private Refusal? CheckToken(EnrolmentRequest request, DateTimeOffset now)
     {
         var id = GetId(request.Token);

@@ -32,7 +32,9 @@ internal sealed class EnrolmentService(
         {
             Certificate = authority.Issue(EnrolmentCheck.ReadKey(request)!, grant, now),
             Key = grant.IsWriter ? authority.Key : null,
-            // Omit the endpoints. The host gets them on its first link, after it has reported its own.
+            // Omit the endpoints from the directory, which the host uses for routing. It gets them on its first link,
+            // after it has reported the endpoints of its own configuration. The separate list below is only for the
+            // advice that `weir cluster join` prints.
             Directory = new FleetDirectory { Writers = { directory.Writers } },
             Endpoints = { directory.Endpoints },
         };

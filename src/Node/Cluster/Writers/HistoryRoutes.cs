@@ -17,8 +17,8 @@ internal sealed class HistoryRoutes(ActionHistory history) : IAdminRoutes
             DateTimeOffset.FromUnixTimeMilliseconds(one.AtMs), one.Action.Actor, one.Action.WriterName,
             one.Action.Action, one.Action.Target))));
 
-    /// <summary>Serves a request. Every POST to a route of the fleet that succeeds is recorded, so a new route needs
-    /// no code here.</summary>
+    /// <summary>Serves a request. Each successful POST to a route of the fleet is recorded in the history, so a new
+    /// route needs no code here. The exceptions are the plan and the fleet check, which change nothing.</summary>
     /// <param name="path">The path as on the admin endpoint: <c>/api/v1/TARGET/ACTION</c>.</param>
     /// <param name="actor">The name of the request's token; "" without one.</param>
     public async Task ServeAsync(HttpContext context, RequestDelegate next, PathString path, string actor)

@@ -6,9 +6,10 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Reads a host's messages. A chunk is in pooled memory, and is valid until the next message is
-/// read.</summary>
-/// <remarks>With the generated parser, every byte that a writer forwards would become garbage.</remarks>
+/// <summary>Reads the messages of a host's offer. A chunk, which is a message with the next bytes of the fragments, is
+/// kept in pooled memory, and is valid until the next message is read.</summary>
+/// <remarks>The generated protobuf parser would allocate a new array for each chunk, so the garbage collector would
+/// have to reclaim every byte that a writer forwards.</remarks>
 internal sealed class HostMessageReader(IAsyncStreamReader<HostMessageReader.Received> messages)
     : IAsyncStreamReader<HostMessage>
 {

@@ -14,8 +14,8 @@ namespace Weir.Node.Cluster.Writers;
 /// <param name="Location">The path or the server, without credentials.</param>
 internal sealed record JournalDatabase(string Provider, Secret Connection, string Id, Fact Location)
 {
-    /// <summary>The settings of both of Akka's plugins that differ from their defaults, which are in parentheses.
-    /// </summary>
+    /// <summary>The settings of Akka's journal and snapshot-store plugins that differ from their defaults. The defaults
+    /// are in parentheses.</summary>
     public const string PluginTuning = """
         # (30s) With the next one: a slow database gets as long as JournalHealth gives a recovery.
         recovery-event-timeout = 60s
@@ -44,7 +44,9 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         }
 
         var server = Parse(postgres.Reveal());
-        // Writers and clusters may share a database. A writer that has lost its disk finds its events by its address.
+        // The persistence id names the cluster and the writer, because several of each may share a database. The
+        // writer's part is the address that it first advertised, so that a writer that has lost its disk still finds
+        // its events.
         var cluster = Convert.ToHexStringLower(member.Stored.Authority.Span[..8]);
         return new(
             "PostgreSQL", new Secret(server.ConnectionString), $"decisions-{cluster}-{member.Stored.Journal}",
@@ -59,8 +61,9 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
     /// <summary>Fails if the database refuses connections. It need not have its tables yet.</summary>
     public Task PingAsync() => QueryAsync(Provider == Sqlite ? "select count(*) from sqlite_master" : "select 1");
 
-    /// <summary>Counts the rows that a recovery needs, using the index. The highest sequence number would not reveal a
-    /// loss once a later event has been stored, and Akka's only other query is a replay.</summary>
+    /// <summary>Counts the rows that a recovery needs, using the index, to detect writes that the database has lost.
+    /// Akka's own queries do not suit this: the highest sequence number hides a loss once a later event has been
+    /// stored, and the only other query is a replay.</summary>
     /// <returns>The number of events after the snapshot up to the last event, plus 1 if the snapshot exists.</returns>
     public Task<long> CountRowsAsync(long snapshot, long lastEvent) => QueryAsync(
         """

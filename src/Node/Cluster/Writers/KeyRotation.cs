@@ -81,8 +81,9 @@ internal sealed class KeyRotation(
         return await ConcludeAsync(behind);
     }
 
-    /// <summary>Introduces this writer to the others until they have the key. An introduction makes the other writer
-    /// fetch it.</summary>
+    /// <summary>Sends this writer's <see cref="Introduction"/> to the other writers repeatedly, until they have the new
+    /// key or <see cref="SpreadWithin"/> has passed. A writer that sees a newer key version in an introduction fetches
+    /// the key.</summary>
     /// <returns>The writers that did not get the key in time.</returns>
     private async Task<List<RotationNode>> SpreadAsync(List<KnownWriter> to, CancellationToken cancel)
     {

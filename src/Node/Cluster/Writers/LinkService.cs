@@ -82,8 +82,9 @@ internal sealed class LinkService(
         return new Refusal();
     }
 
-    /// <summary>Whether the node's link stays open. The calling host is not running, so such a link belongs to a copy
-    /// of it.</summary>
+    /// <summary>Whether the host's link is still open after a short wait. A host that leaves the cluster or reports a
+    /// failed start is not running, so an open link then belongs to another host with a copy of its
+    /// certificate.</summary>
     private async Task<bool> IsLinkedAsync(string node, CancellationToken cancel)
     {
         var ended = open.WhenEnded(node);

@@ -4,7 +4,8 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The calls about decisions, detours and the cluster key. Each needs a writer's certificate.</summary>
+/// <summary>Serves the gRPC calls about cluster decisions, the cluster key, and rerouting around an endpoint that
+/// another writer cannot reach. Each call needs a writer's certificate.</summary>
 /// <param name="self">The id of this writer.</param>
 internal sealed class PeerService(
     string self, WriterDoor door, Decisions decisions, TokenRegistry tokens, DecisionSync sync, WriterKeys keys,

@@ -4,7 +4,8 @@ using Weir.Routing.Fleet;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The calls about revisions. Each needs a writer's certificate: a host gets only its own file.</summary>
+/// <summary>Serves the gRPC calls that change, store and fetch revisions. Each call needs a writer's certificate,
+/// because a revision contains the files of all hosts, and a host may get only its own file.</summary>
 internal sealed class RevisionService(
     WriterDoor door, RevisionStore store, RevisionSync sync, RolloutCoordinator coordinator) : Revisions.RevisionsBase
 {

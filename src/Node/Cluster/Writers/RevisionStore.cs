@@ -8,8 +8,8 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The revisions on a writer's disk, one file each. Thread-safe.</summary>
 internal sealed class RevisionStore(string folder, TimeProvider time)
 {
-    /// <summary>How long an unused revision is kept, because its files arrive before the decision that refers to
-    /// them.</summary>
+    /// <summary>A revision that no rollout refers to is deleted only when its file is older than this. A new revision
+    /// arrives before the decision that starts its rollout, and must not be deleted in between.</summary>
     private static readonly TimeSpan UnusedFor = TimeSpan.FromHours(1);
 
     /// <returns>Null if the revision is missing, unreadable, or does not match its hash.</returns>

@@ -7,7 +7,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Copies revisions between writers, so that each writer has all revisions in the history.</summary>
+/// <summary>Copies revisions between writers, so that each writer has all revisions that the rollout history refers
+/// to.</summary>
 internal sealed class RevisionSync(
     RevisionStore store, RolloutLog log, JournalHealth journal, KnownWriters writers, WriterCalls calls,
     TimeProvider time)

@@ -43,8 +43,8 @@ internal sealed class RolloutCoordinator(
         Wake();
     }
 
-    /// <summary>Has no effect unless this is the current singleton: that of an earlier actor system may stop after its
-    /// successor has started.</summary>
+    /// <summary>Ends this writer's role as coordinator, but only if <paramref name="singleton"/> is the actor that
+    /// activated it last. The singleton of an earlier actor system may stop after its successor has started.</summary>
     public void Deactivate(object singleton) => Interlocked.CompareExchange(ref _singleton, null, singleton);
 
     public void Wake() => _changed.Set();

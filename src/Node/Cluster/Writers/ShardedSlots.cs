@@ -8,14 +8,15 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Places writer actors with Akka.Cluster.Sharding. A shard is a slot's number, so the actors of all endpoints
-/// and tenants of one host are on one writer.</summary>
+/// <summary>Places writer actors with Akka.Cluster.Sharding. The shard id is the slot's number, which depends only on
+/// the host and the partition. The actors for all endpoints and tenants of a host's partition are therefore on one
+/// writer.</summary>
 /// <param name="own">The node's own actor system. It runs stand-ins, which serve a slot while the cluster names no
 /// owner.</param>
 internal sealed class ShardedSlots(ActorSystem own, Func<WriterActorParts> parts) : ISlotPlacement
 {
-    /// <summary>The maximum number of shards that move at once when a writer joins. A move costs each of their lanes
-    /// one offer.</summary>
+    /// <summary>The maximum number of shards that move at once when a writer joins. When a shard moves, each of its
+    /// lanes has to make one extra offer.</summary>
     private const int MovesMax = 16;
 
     private volatile IActorRef? _region;

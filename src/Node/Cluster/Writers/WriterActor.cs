@@ -14,8 +14,9 @@ namespace Weir.Node.Cluster.Writers;
 /// cluster's actor system.</param>
 internal sealed record WriterActorParts(Intake Intake, string Address, IMaterializer Streams);
 
-/// <summary>The writer of one slot, as an entity of the sharded cluster or as a stand-in. It runs the stream from the
-/// offers of hosts to the endpoint, and stops only when none of its pushes is in flight.</summary>
+/// <summary>The writer actor of one slot. It is an entity of Akka's cluster sharding, or a stand-in, which serves the
+/// slot temporarily while the cluster names no owner. It runs the stream from the offers of hosts to the endpoint, and
+/// stops only when none of its pushes is in flight.</summary>
 /// <param name="open">Opens the slot. Returns null if this writer cannot serve it.</param>
 /// <param name="life">The lifetime of a stand-in. Null for a sharded entity, which stops when it is idle.</param>
 internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, TimeSpan? life) : UntypedActor, IWithTimers
@@ -24,8 +25,8 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>Asks the actor to close its slot, because the slot moves to another writer or the stand-in's time is
-    /// over.</summary>
+    /// <summary>Asks the actor to close its slot, because the slot moves to another writer, or because the actor serves
+    /// the slot only temporarily and that time is over.</summary>
     public sealed record HandOver : INoSerializationVerificationNeeded;
 
     private sealed record LookWhetherIdle;

@@ -14,7 +14,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Keeps a writer in the cluster of writers: it queries the other writers, and executes the steps of
-/// <see cref="ClusterJoin"/>. A new key or another address family also requires a new actor system.</summary>
+/// <see cref="ClusterJoin"/>. It replaces the cluster's actor system when those steps ask for a restart, when the
+/// cluster key changes, and when the writers' names need another address family (IPv4 or IPv6).</summary>
 /// <param name="remembered">Lists the writer addresses that are known, including former ones.</param>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class WriterCluster(
@@ -66,8 +67,8 @@ internal sealed class WriterCluster(
     public WriterMembership ReadMembership() => _actorAddress.Length > 0 && _system is { } system
         ? MemberWatcher.Describe(Akka.Cluster.Cluster.Get(system).State) : new WriterMembership("", []);
 
-    /// <summary>Handles an introduction from another writer, and wakes the join loop if that writer's cluster takes
-    /// precedence.</summary>
+    /// <summary>Handles the message in which another writer tells its id and the members of its Akka cluster. If that
+    /// is a separate cluster to which this writer has to move, such as a larger one, the join loop is woken.</summary>
     public void Meet(Introduction other)
     {
         var self = Self;
@@ -113,7 +114,8 @@ internal sealed class WriterCluster(
         }
     }
 
-    /// <summary>Fetches the decisions of writers of an older release, which only offer distributed data.</summary>
+    /// <summary>Fetches the decisions through Akka Distributed Data, because writers of an older release lack the gRPC
+    /// call for them.</summary>
     public async Task<bool> TryReadDecisionsAsync(CancellationToken cancel) =>
         _members.Count > 1 && await DecisionGossip.TryReadAllAsync(_system!, decisions, cancel);
 
@@ -191,7 +193,8 @@ internal sealed class WriterCluster(
                     await _changed.WaitAsync(wait.Duration, time, cancel);
                     break;
                 case JoinStep.Restart restart:
-                    // Report the former members as lost. Akka does not after a downing, and pings would need 40 s.
+                    // Report the former members as lost, so that the links to them are closed. Akka does not report
+                    // them after a downing, and keep-alive pings would need 40 s to detect the dead links.
                     foreach (var member in lastMembers.Except(_members)) Lost?.Invoke(member.Id);
                     events.Log.Write(LogSeverity.Warn, "cluster", Describe(restart.Reason));
                     return;

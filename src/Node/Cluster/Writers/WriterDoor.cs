@@ -82,8 +82,8 @@ internal sealed class WriterDoor(
         if (caller.IsWriter) return known.Issuer == Issuer.Current ? null : Refusals.RotatedKey;
         var record = decisions.Find($"host/{caller.Id}");
         if (record?.Revoked is not null) return Refusals.Revoked;
-        // During a rotation, accept the old key only for enrolled hosts. A thief of that key can issue certificates,
-        // but not with their ids.
+        // During a rotation, accept a certificate from the old key only if its host is in the inventory. Someone who
+        // stole that key can issue certificates, but cannot use the id of an enrolled host without that host's own key.
         if ((known.Issuer, record) is (Issuer.RotatedOut, _) or (Issuer.BeingRotated, null)) return Refusals.RotatedKey;
         return known.ExpiresAt >= time.GetUtcNow() ? null : Refusals.Of("expired_certificate",
             $"the writer rejected the host because its certificate expired at {known.ExpiresAt:u}",

@@ -49,8 +49,8 @@ internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessL
         lock (_gate) return _adopting = AdoptAfterAsync(_adopting, next);
     }
 
-    /// <summary>Adopts the key of another writer if it is newer. Best effort: writers with different keys keep
-    /// introducing themselves.</summary>
+    /// <summary>Adopts the cluster key of another writer if it is newer. A failure is not retried here: writers with
+    /// different keys keep contacting each other, and each contact starts another attempt.</summary>
     public async Task FetchAsync(string address)
     {
         var asking = _state;

@@ -62,8 +62,9 @@ internal sealed class WriterPaths(
             await stream.AuthenticateAsClientAsync(tls, either.Token);
             result.State = PathState.Working;
 
-            // With TLS 1.3 the client finishes the handshake first, and Akka logs an error if the client closes before
-            // the server has finished. It also logs one after 3 s without a message.
+            // Wait 1.5 s before closing, so that Akka logs no error on the other writer. With TLS 1.3 the client
+            // finishes the handshake first, and Akka logs an error if the client closes before the server has finished.
+            // It also logs one after 3 s without a message.
             await Task.Delay(HandshakeWithin / 2, time, cancel);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

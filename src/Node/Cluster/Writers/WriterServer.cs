@@ -22,7 +22,8 @@ internal sealed class WriterServer : IAsyncDisposable
     /// 50 ms.</summary>
     private const int CallWindowBytes = 512 * 1024;
 
-    // HTTP/2 keep-alive. A host that has vanished is shown as gone after PingAfter, PongWithin and six more seconds.
+    // HTTP/2 keep-alive. The link of a host that has vanished ends after PingAfter plus PongWithin. The host then has
+    // six more seconds to connect to another writer before it is shown as gone.
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(10);
 
