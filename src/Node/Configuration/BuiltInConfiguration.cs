@@ -4,7 +4,7 @@ using Weir.Node.Platform;
 namespace Weir.Node.Configuration;
 
 /// <summary>The configuration that <c>weir run</c> uses without a file. It sends this host's container logs, its log
-/// files and the node's own log to Loki or to the embedded store.</summary>
+/// files and the node's own log to Loki, to the embedded store, or to the writers of its fleet.</summary>
 internal static class BuiltInConfiguration
 {
     public const string Name = "built-in configuration";

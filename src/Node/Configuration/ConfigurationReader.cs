@@ -54,8 +54,8 @@ internal sealed record ReadConfiguration(
     /// configuration.</summary>
     public IReadOnlyList<SourceFile> Sources { get; init; } = [];
 
-    /// <summary>The environment variables that the configuration has read. Null if its text could not be
-    /// read.</summary>
+    /// <summary>The environment variables that the configuration has read. Null if loading did not get that far, for
+    /// example because the file is unreadable or a Promtail file could not be converted.</summary>
     public VariableReads? Variables { get; init; }
 
     /// <summary>The built-in configuration as a file for <c>weir config export</c>. Null for any other
@@ -157,7 +157,8 @@ internal sealed class ConfigurationReader
     /// <summary>The role of the node whose configuration is checked. If null, it is inferred from the file.</summary>
     public FleetRole? Role { get; init; } = FleetRole.None;
 
-    /// <summary>The configuration is for another machine, which may have module files that are missing here.</summary>
+    /// <summary>Whether to report no error for an <c>import.file</c> module that cannot be read. Set it when the
+    /// configuration is for another machine, which may have module files that are missing here.</summary>
     public bool SkipsUnreadableModules { get; init; }
 
     /// <summary>The role for which the last file was checked.</summary>

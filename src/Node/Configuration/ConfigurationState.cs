@@ -13,8 +13,8 @@ namespace Weir.Node.Configuration;
 internal sealed record ConfigurationStatus(
     string File, DateTimeOffset InForceSince, IReadOnlyList<string> Errors, IReadOnlyList<string> Doubts);
 
-/// <summary>Tracks the running configuration and the result of the latest load. While there is an error or a warning,
-/// it is listed beside the components.</summary>
+/// <summary>Tracks the running configuration and the result of the latest load. While the configuration has an error or
+/// a warning, it appears in the list of components with the id <c>configuration</c>.</summary>
 internal sealed class ConfigurationState(string file, MetricRegistry metrics, TimeProvider time)
 {
     private const string Id = "configuration";

@@ -56,8 +56,8 @@ internal sealed class HostInspection : IHostInspection
 
     public bool HasCollector(string name) => CollectorCatalog.IsBuilt(name);
 
-    /// <summary>Whether the configuration will run in this network namespace. Otherwise its addresses are irrelevant.
-    /// </summary>
+    /// <summary>Whether the configuration will run in this network namespace. If not, the checks ignore this machine's
+    /// IP addresses.</summary>
     public bool ChecksNetwork { get; init; }
 
     public bool IsDualStack => ChecksNetwork && HostAddresses.OfProcess.IsDualStack;

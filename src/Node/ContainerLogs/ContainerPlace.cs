@@ -44,12 +44,14 @@ internal sealed record PodRun(int Number, long After);
 /// none.</param>
 public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace Stderr, long Finished)
 {
-    /// <summary>The most by which a line may be older than a line of the other stream that was stored before it. The
-    /// writers of both streams take turns on one lock, so even a second requires a pause of the whole engine.</summary>
+    /// <summary>How far the timestamps of stdout and stderr may be out of order in a log. The value is generous: the
+    /// engine writes both streams under one lock, so they get even one second out of order only if the whole engine
+    /// pauses.</summary>
     public static readonly TimeSpan Disorder = TimeSpan.FromSeconds(10);
 
-    /// <summary>How far before the position a terminal's single stream is read again. Earlier lines with equal
-    /// timestamps determine the timestamp that the last line was delivered with.</summary>
+    /// <summary>How far before the position the log of a container with a TTY is read again. Lines with equal
+    /// timestamps are delivered one nanosecond apart, so the lines just before the position are needed to continue that
+    /// sequence.</summary>
     public static readonly TimeSpan TerminalOverlap = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Timestamps that are out of order by more than this mean that a clock was set back.</summary>

@@ -4,7 +4,8 @@ namespace Weir.Node.ContainerLogs;
 /// <param name="Head">The timestamps of its first lines.</param>
 internal sealed record TailSample(long Records, IReadOnlyList<long> Head, bool HasError)
 {
-    /// <summary>The most timestamps in <see cref="Head"/>. Few logs grow by more lines between two requests.</summary>
+    /// <summary>The most timestamps in <see cref="Head"/>. <see cref="DamageSearch"/> looks among them for the first
+    /// line of its next request, and few logs grow by more lines than this between two requests.</summary>
     public const int HeadLinesMax = 1024;
 
     public long Earliest => Head.DefaultIfEmpty(long.MaxValue).Min();

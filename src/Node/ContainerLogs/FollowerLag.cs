@@ -3,18 +3,19 @@ using Weir.Protocol.Time;
 namespace Weir.Node.ContainerLogs;
 
 /// <summary>Estimates whether the server's follower (the routine that streams a log with <c>follow</c>) fell far enough
-/// behind to skip a rotated file. It finishes its open file and then opens the newest one, so a skip shows only as a
-/// jump in the timestamps.</summary>
-/// <remarks>Lines are counted in windows. A line is part of a backlog if a whole window arrived after it was written.
-/// Times are Unix nanoseconds on the server's clock.</remarks>
+/// behind to skip a rotated file. The follower finishes its open file and then opens the newest one, so a skip shows
+/// only as a jump in the timestamps.</summary>
+/// <remarks>The received lines are counted in groups, called measurement windows. If a line had already been written
+/// when the last complete window began to arrive, the follower is at least one window behind. The code calls this a
+/// burst. Times are Unix nanoseconds on the server's clock.</remarks>
 internal sealed class FollowerLag(LogTraits traits)
 {
-    /// <summary>The lines in one measurement window. Docker queues 4,096 lines before a slow client blocks its log
-    /// stream.</summary>
+    /// <summary>The most lines in one measurement window. This is a quarter of the 4,096 lines that Docker queues
+    /// before a slow client blocks its log stream.</summary>
     private const int WindowLines = 1024;
 
-    /// <summary>The minimum size of a measurement window in bytes. It exceeds the data that accumulates between two
-    /// reads.</summary>
+    /// <summary>The lower bound of a measurement window's size in bytes, unless half a log file is smaller. It exceeds
+    /// the data that accumulates between two reads.</summary>
     private const int WindowBytesMin = 64 * 1024;
 
     /// <summary>The bytes that the json-file driver adds to each line.</summary>
@@ -84,8 +85,9 @@ internal sealed class FollowerLag(LogTraits traits)
             _blockedUntil = now;
     }
 
-    /// <summary>Whether the jump to the timestamp <paramref name="next"/> occurs in a burst and is long enough for a
-    /// whole file to have filled. It assumes that no engine writes a byte per nanosecond.</summary>
+    /// <summary>Whether the reader is at least one measurement window behind, and the time from the last line to the
+    /// timestamp <paramref name="next"/> is long enough for a whole log file to have filled. No engine is assumed to
+    /// write more than one byte per nanosecond, so a file of 20 MB needs at least 20 ms.</summary>
     public bool IsJumpInBurst(long next) => IsInBurst && next - Last >= traits.FileBytes;
 
     /// <summary>Whether the next line already existed when the last one was read. If not, the server had reached the

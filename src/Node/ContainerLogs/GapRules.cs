@@ -49,8 +49,8 @@ internal sealed record LogGap(long From, long To, GapCause Cause)
     public long UsualPause { get; init; }
 }
 
-/// <summary>Decides whether the log of a container or pod lost lines. Evidence of unread lines makes a loss, and their
-/// mere possibility a note.</summary>
+/// <summary>Decides whether the log of a container or pod lost lines. A gap counts as a loss if there is evidence that
+/// it had unread lines. If that is merely possible, the gap is reported as a note.</summary>
 internal static class GapRules
 {
     public static GapVerdict Decide(LogGap gap) => gap.Cause switch

@@ -4,11 +4,11 @@ namespace Weir.Node.ContainerLogs;
 
 /// <summary>Describes the request that opened a log. Times are Unix nanoseconds on the server's clock.</summary>
 /// <param name="Since">The time from which lines were requested.</param>
-/// <param name="RequestedAt">When the request was sent. The server has opened all files with lines up to this
-/// time.</param>
+/// <param name="RequestedAt">When the request was sent. The server opens all existing log files for the request, so it
+/// skips no file with lines up to this time.</param>
 /// <param name="AnsweredAt">When the response began. Lines written after this time are streamed live.</param>
-/// <param name="ServerAhead">The minimum by which the server's clock is ahead of ours. The real difference can be a
-/// second more.</param>
+/// <param name="ServerAhead">How far the server's clock is ahead of ours, or 0 if it is not. The value comes from the
+/// <c>Date</c> header, which has whole seconds, so the real difference can be a second more.</param>
 internal sealed record LogOpening(long Since, long RequestedAt, long AnsweredAt, long ServerAhead)
 {
     /// <summary>The timestamp of the log's last line before the request, or 0 if it is unknown.</summary>

@@ -8,8 +8,8 @@ namespace Weir.Node.ContainerLogs;
 /// <param name="Since">The start time in Unix nanoseconds, or 0 for the whole log. The server may send earlier lines
 /// too.</param>
 /// <param name="Follow">If false, the response ends with the log's current last line.</param>
-/// <param name="Tail">How many of the last lines to request, or 0 for all. A kubelet is only ever asked for
-/// one.</param>
+/// <param name="Tail">How many of the last lines to request, or 0 for all. For a kubelet, it is only ever 0 or
+/// 1.</param>
 internal sealed record LogRequest(long Since, bool Follow, int Tail = 0);
 
 /// <summary>How to parse one response.</summary>
@@ -35,8 +35,8 @@ internal sealed record LogTraits(LogServer Server, bool IsTerminal)
     /// <summary>Whether the server rotates the log files.</summary>
     public bool Rotates { get; init; }
 
-    /// <summary>The size at which the server rotates a file immediately, or 0 if it does not. A kubelet checks only
-    /// every ten seconds.</summary>
+    /// <summary>The size in bytes at which the server rotates a log file, or 0 if there is no exact size. It is 0 for a
+    /// kubelet, which checks the size only every ten seconds.</summary>
     public long FileBytes { get; init; }
 
     /// <summary>Whether a request with <c>follow</c> misses a rotation that happens while the server sends the existing
@@ -64,7 +64,8 @@ internal sealed record LogTraits(LogServer Server, bool IsTerminal)
 
     public DamageResponse AtDamage { get; init; }
 
-    /// <summary>The container is older than this process, so a power cut may have damaged its log.</summary>
+    /// <summary>Whether the container was created before this component started, so that a power cut may have damaged
+    /// its log in between.</summary>
     public bool PredatesReader { get; init; }
 
     /// <summary>Whether the container removes itself (<c>--rm</c>), so that its log disappears milliseconds after the
@@ -109,7 +110,7 @@ internal abstract record LogContext(
     internal virtual Task<bool> IsRunningAsync(string id, LogOrigin run, CancellationToken cancel) =>
         Task.FromResult(true);
 
-    /// <summary>Whether a container that has no tail was removed.</summary>
+    /// <summary>Asks the server whether the container was removed.</summary>
     /// <param name="name">The container's name, or "" if it is unknown.</param>
     /// <exception cref="IOException">The server cannot be queried now.</exception>
     internal abstract Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel);

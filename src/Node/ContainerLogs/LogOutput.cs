@@ -90,8 +90,9 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
         await _inlet.ReleaseAsync(ending: false, cancel);
     }
 
-    /// <summary>Delivers a last line that has no newline, unless the log has more of it. Call it between connections to
-    /// a kubelet.</summary>
+    /// <summary>Delivers a last line that has no newline, if the rest of it is no longer expected: the container has
+    /// stopped, the line has not grown for <see cref="CriStage.IdleTimeMax"/>, or the log no longer has it. The line is
+    /// not delivered if the log already has more of it. Call it between connections to a kubelet.</summary>
     /// <param name="isStoppedAsync">Returns whether the container is stopped.</param>
     /// <returns>Whether a line was delivered.</returns>
     public async Task<bool> TryFlushAsync(
@@ -106,8 +107,8 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
         return true;
     }
 
-    /// <summary>Delivers a last line without a line break and all held lines, and reports what may be missing.
-    /// </summary>
+    /// <summary>Delivers a last line that has no newline, and all lines that stages hold. If the container was removed,
+    /// it also reports the lines that may be lost.</summary>
     /// <param name="finished">When the container stopped, in Unix nanoseconds; 0 if that is unknown.</param>
     public async Task EndAsync(LogEnd end, CancellationToken cancel, long finished = 0)
     {

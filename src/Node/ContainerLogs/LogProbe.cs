@@ -18,9 +18,10 @@ internal enum UnfinishedState : byte
     Gone,
 }
 
-/// <summary>Sends the requests that open, check and search one container's log. Searches do not follow the log, because
-/// only the end of a response proves that a line is missing.</summary>
-/// <remarks>Every method throws <see cref="IOException"/> if the log cannot be read now.</remarks>
+/// <summary>Sends the requests that open, check and search one container's log. Its searches use requests without
+/// <c>follow</c>, because only the end of a response proves that a line is missing.</summary>
+/// <remarks>The methods throw <see cref="IOException"/> if the log cannot be read now, except for
+/// <see cref="TryPeekAsync"/> and <see cref="IsEmptyAsync"/>.</remarks>
 internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
 {
     /// <summary>When searching for the read position, <see cref="LogRequest.Tail"/> grows by this factor between these
@@ -31,7 +32,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
     /// long line.</summary>
     public const int ShortTail = 64;
 
-    /// <summary>A response that is silent for longer counts as ended. At worst, lines are then duplicated.</summary>
+    /// <summary>How long most checks wait for the next data of a response. After that, the check either fails with a
+    /// timeout or uses the lines received so far. At worst, lines are then duplicated.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
 
     /// <summary>The timeout of a tail request. Docker finds the last lines in milliseconds, but in a truncated log it
@@ -122,8 +124,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         }
     }
 
-    /// <returns>The timestamp of the log's last record, even if that ends no line. It is 0 if there is none, or the
-    /// response hangs.</returns>
+    /// <returns>The timestamp of the log's last record, even if that record is only a part of a line. It is 0 if there
+    /// is no record, or the response hangs.</returns>
     public async Task<long> FindLastRecordAsync(long since, CancellationToken cancel)
     {
         var last = 0L;
@@ -189,8 +191,9 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         }
     }
 
-    /// <summary>Verifies a position after the clock was set back, when timestamps cannot distinguish new lines from old
-    /// ones. If a stream's last read line is gone, its lines count as new unless they must be older.</summary>
+    /// <summary>Searches the whole log for the read position after the clock was set back, when timestamps alone cannot
+    /// distinguish new lines from old ones. If the last line read from stdout or stderr is gone, the position of that
+    /// stream moves back to the last line that is certainly older, and all later lines count as unread.</summary>
     public async Task<ContainerPlace> VerifyAsync(ContainerPlace place, CancellationToken cancel)
     {
         var (stdout, stderr) = (new Search(place.Stdout, Now), new Search(place.Stderr, Now));
@@ -260,8 +263,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
             since, tail, line => (found = Math.Max(found, line.Timestamp)) > latest, limit, cancel);
         if (scan == ScanEnd.Silence) throw CreateTimeout();
         if (scan == ScanEnd.Error) throw new IOException("the engine cannot read the log");
-        // Damage can end the scan early, so count the last record too. These Docker versions give all pieces of a line
-        // the same timestamp.
+        // Docker 27.4 and later silently end the scan at a damaged record, so count the log's last record too. That is
+        // safe because these versions give all pieces of a long line the same timestamp.
         if (traits.AtDamage == DamageResponse.SkipFile) found = Math.Max(found, end ?? 0);
         // A timeout on the last line suggests truncation. But if the scan still finds the lines that were read, the
         // engine is only slow.

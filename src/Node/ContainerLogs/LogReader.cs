@@ -106,8 +106,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
                         break;
                 }
 
-                // Close the old connection only once a new one is open. If the container is removed, it is the only
-                // access to the log.
+                // Close the old connection only once a new one is open. If the container has been removed, the old
+                // connection is the only way to read the rest of its log.
                 if (replacement is null) continue;
                 connection.Dispose();
                 connection = replacement;
@@ -326,7 +326,9 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
 
     private bool CheckClock(out long now)
     {
-        var elapsed = Elapsed; // read first, so that a delay before the next line does not look like a clock jump
+        // Read the monotonic clock first, so that a delay between the two reads does not look like a clock that was set
+        // back.
+        var elapsed = Elapsed;
         now = Now;
         return _machine.CheckClock(now, elapsed);
     }
@@ -345,7 +347,8 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         context.Logs.NoteLine(progress.Id, sent.Latest);
         if (progress.IsPolling) return 0;
         var since = sent.Since(probe.Traits.IsTerminal, Now);
-        // Start late, because the server may scan from there.
+        // Request from the last known end of the log if that is later, because the server may scan all lines after
+        // `since`.
         if (_knownEnd <= Now) since = Math.Max(since, _knownEnd - 1);
         _knownEnd = await probe.FindEndAsync(since, cancel);
         context.Logs.NoteLine(progress.Id, _knownEnd);

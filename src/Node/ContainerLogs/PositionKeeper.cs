@@ -18,7 +18,8 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
     /// <summary>The key of the position that records when this component first ran. No container has this id.</summary>
     public const string WatchedSinceKey = "watched-since";
 
-    /// <summary>Key of the position which records that an optional engine has existed.</summary>
+    /// <summary>The key of the position which records that a component with <c>optional = true</c> has found the
+    /// engine's socket.</summary>
     public const string EngineSeenKey = "engine-seen";
 
     /// <summary>The prefix of the position keys that are used for container events.</summary>
@@ -95,7 +96,9 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
             var wasWeir = isGone && await context.WasWeirAsync(name, cancel);
             if (_followed.Contains(id)) continue;
             if (isGone) await context.Logs.CloseGoneAsync(id, isReadToEnd: wasWeir, cancel);
-            else if (_hasChecked) context.Logs.Close(id); // at the first check, discovery may only be slow
+            // The container exists but is not a target, so forget its log. Skip this at the first check, because
+            // discovery may not have reported the container yet.
+            else if (_hasChecked) context.Logs.Close(id);
         }
 
         _hasChecked = true;

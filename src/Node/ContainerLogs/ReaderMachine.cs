@@ -3,8 +3,9 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>The state machine that decides how one container's log is read. It has no I/O and no clock. A followed
-/// stream can silently skip lines, so only a read without <c>follow</c> counts as proof.</summary>
+/// <summary>The state machine that decides how one container's log is read. It has no I/O and no clock. A response with
+/// <c>follow</c> can silently skip lines, so only a request without <c>follow</c> proves which lines the log
+/// has.</summary>
 /// <remarks><c>now</c> is our wall clock in Unix nanoseconds, and <c>elapsed</c> is the monotonic clock.</remarks>
 /// <param name="spread">From 0 to 1. It differs between containers, so that their checks do not coincide.</param>
 /// <seealso href="docs/decisions/0089-container-reader.md"/>
@@ -12,7 +13,9 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 {
     private static readonly TimeSpan CheckDelayMax = TimeSpan.FromMinutes(8);
 
-    /// <summary>A log is steady after this long without a pause of half of <see cref="SteadyCheckDelay"/>.</summary>
+    /// <summary>A Docker log counts as steady once its lines have kept arriving for this long, with no pause longer
+    /// than half of <see cref="SteadyCheckDelay"/>. If a steady log falls silent, it is checked already after that
+    /// delay.</summary>
     private static readonly TimeSpan SteadyAfter = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan SteadyCheckDelay = TimeSpan.FromSeconds(5);
@@ -94,8 +97,9 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         _isFromStart = place.Resume == 0;
         _opening = opening;
         _traits = traits;
-        // The server skips only at the end of a file. If just that file was deleted, no line is missing, so tolerate a
-        // normal pause.
+        // After a jump in the timestamps, the last line read may have been the end of a log file, because the server
+        // skips only there. If rotation has deleted just that file, the position is gone but no line is missing. So a
+        // gap as short as a normal pause of this log does not count as a loss.
         _usualPause = Doubt is Doubt.JumpInBurst or Doubt.JumpWhileBlocked ? _lag.WindowSpan : 0;
         _lag = new FollowerLag(traits);
         _lease = traits.DropsLinesAfterExit && !traits.IsFinite ? new RunLease(place.IsAtLine) : null;
@@ -204,8 +208,9 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         SetDoubt(Doubt.None);
     }
 
-    /// <summary>Whether to switch to a new connection. It must start early enough, because the old one may still have
-    /// deleted files open.</summary>
+    /// <summary>Whether to switch to a new connection. Its first line must be early enough that no unread line is
+    /// skipped. Otherwise the old connection is better, because it may still be reading log files that have been
+    /// deleted.</summary>
     /// <param name="first">The timestamp of the new connection's first line.</param>
     public bool Prefers(long first) => Doubt switch
     {
@@ -258,8 +263,8 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         if (step == ReaderStep.SearchDamage) SetDoubt(Doubt.EndMissing);
         if (step == ReaderStep.Replace) Step = step;
         if (State == ReaderState.Failing) State = FirstState;
-        // Only unread lines or a timeout mean a stall. Another error may affect just the check, as the next connection
-        // will show.
+        // The log counts as stalled only if the last check found unread lines or timed out. Any other error may have
+        // affected just the check's own request, and the next connection will show whether the log is readable.
         if (step == ReaderStep.Abandon && _lastCheck is LogCheck.HasUnread or LogCheck.TimedOut)
             State = ReaderState.Stalled;
         _checkBegan = elapsed;
@@ -328,7 +333,8 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     private void PlanCheck(TimeSpan elapsed)
     {
         var silence = elapsed - _silentSince;
-        // Docker cannot tail a truncated log, so each poll scans it twice. Polls use at most a tenth of the time.
+        // Docker cannot tail a truncated log, so each poll scans it twice: for the check, and for the read. Waiting 20
+        // times the duration of the check limits the scans to a tenth of the time, unless CheckDelayMax is reached.
         var delay = State == ReaderState.Polling
             ? Clamp(20 * _checkTime, Clamp(silence / 4, PollDelayMin, PollDelayMax), CheckDelayMax)
             : Clamp(silence, _checkDelay, CheckDelayMax);

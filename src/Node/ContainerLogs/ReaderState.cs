@@ -5,7 +5,8 @@ internal enum ReaderState : byte
     /// <summary>There is no connection, and the last one worked.</summary>
     Ended,
 
-    /// <summary>The server sends the lines that it had when the log was opened. That part is a finite read.</summary>
+    /// <summary>The server sends the lines that the log already had when it was opened. In this phase, it skips no
+    /// rotated file.</summary>
     CatchingUp,
 
     /// <summary>The server sends lines as they are written. It may skip files, or fall silent.</summary>
@@ -48,7 +49,8 @@ internal enum ReaderStep : byte
     /// <summary>Closes the connection, because the clock was set back. The next request is for the whole log.</summary>
     Rewind,
 
-    /// <summary>Closes the connection, and drops the lines that follow a gap.</summary>
+    /// <summary>Closes the connection because the caller did not accept a gap. The lines after the gap are not
+    /// delivered, and the read position stays before them.</summary>
     Retreat,
 
     /// <summary>Closes the connection, which the server has ended.</summary>
@@ -106,7 +108,8 @@ internal enum LogCheck : byte
 /// <summary>The result of one read of a container's log.</summary>
 internal enum ReadOutcome : byte
 {
-    /// <summary>The read returned new lines, so the next one may too.</summary>
+    /// <summary>The log may have more lines: the read returned new ones, or it closed the connection early because of a
+    /// gap or a clock that was set back.</summary>
     More,
 
     Nothing,

@@ -9,8 +9,8 @@ namespace Weir.Node.ContainerLogs;
 /// take longer than 250 ms.</param>
 internal sealed class RunLease(bool isResumed)
 {
-    /// <summary>The rate, in lines per second, from which the lease is enforced. Podman sends fewer lines within about
-    /// a millisecond, so they are not at risk.</summary>
+    /// <summary>The lease is enforced once this many lines have arrived within a second. A smaller number of lines is
+    /// not at risk, because Podman sends them all in about a millisecond.</summary>
     private const int BacklogLinesMin = 100;
 
     private const long Duration = UnixNanoseconds.PerSecond / 4;

@@ -21,8 +21,9 @@ internal enum RunStep : byte
     Inspect,
     Follow,
 
-    /// <summary>Reads the log again without inspecting first. An inspection would block until a container has removed
-    /// itself.</summary>
+    /// <summary>Reads the log again at once, because the last response may have ended before the last line. The
+    /// container is not inspected first: with <c>--rm</c>, the inspection would block until the container and its log
+    /// are gone.</summary>
     Reread,
 
     /// <summary>Reads the log of a stopped container.</summary>
@@ -43,10 +44,11 @@ internal enum RunStep : byte
     End,
 }
 
-/// <summary>The part of <see cref="ReaderMachine"/> that outlasts connections: which runs of a container were read to
-/// their end. A response proves that only for the runs that had started before its request.</summary>
-/// <remarks>Any thread may call <see cref="NoteStarted"/>. A pod's tail uses only the state, and derives its steps from
-/// the pod's status.</remarks>
+/// <summary>The part of <see cref="ReaderMachine"/> that outlasts connections. It tracks which runs of a container
+/// (from a start to the exit) were read to their end. A response can complete only the runs that had started before its
+/// request was sent.</summary>
+/// <remarks>Any thread may call <see cref="NoteStarted"/>. A pod's tail does not use <see cref="Step"/>, and derives
+/// its steps from the pod's status.</remarks>
 internal sealed class RunMachine
 {
     private long _announced; // the time of a start event that arrived after the last read began, or 0
@@ -139,8 +141,9 @@ internal sealed class RunMachine
         Step = RunStep.WaitForStart;
     }
 
-    /// <summary>Follows the log at once if a start was announced, and returns whether one was. It skips the inspection,
-    /// because a container may remove itself and its log.</summary>
+    /// <summary>Chooses the step after a wait. If a start event has arrived, the log is followed without inspecting the
+    /// container first, because a container with <c>--rm</c> may remove itself and its log in the meantime.</summary>
+    /// <returns>Whether a start event has arrived.</returns>
     public bool TryAnswerStart()
     {
         var isStarted = Volatile.Read(ref _announced) > 0;

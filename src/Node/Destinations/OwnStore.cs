@@ -13,7 +13,8 @@ internal static class OwnStore
 
     /// <param name="listeners">The addresses on which this process's admin endpoint listens.</param>
     /// <param name="token">The process's own token; null if the admin endpoint needs none.</param>
-    /// <returns>The options with the token, if no other process can receive it. Configured credentials override
+    /// <returns>The options, with the token added only if the URL points to one of these listeners over loopback and no
+    /// proxy is set, so that no other process can receive the token. Configured credentials take precedence over
     /// it.</returns>
     public static LokiServerOptions Authorize(
         LokiServerOptions server, ProxyOptions proxy, IEnumerable<IPEndPoint> listeners, string? token)

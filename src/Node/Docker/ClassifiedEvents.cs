@@ -72,8 +72,9 @@ internal sealed class ClassifiedEvents(
         {
             while (classifier.TakeNext(isSilent) is { } one)
             {
-                // Skip the replayed events up to `since`. One that is far earlier than requested is new, because the
-                // clock was set back. The margin is doubled because Podman rounds the requested time.
+                // Skip the replayed events up to `since`. An event that is far earlier than the requested start is not
+                // a replay: it is new, and the clock was set back. The limit is twice LookBack because Podman rounds
+                // the requested time.
                 isRepeated &= one.Message.TimeNano <= since && one.Message.TimeNano > since - 2 * LookBack;
                 if (!isRepeated) await take(one, cancel);
             }

@@ -39,13 +39,15 @@ public sealed record InspectedRestartPolicy(string? Name);
 
 public sealed record InspectedLogConfig(string? Type, IDictionary<string, string>? Config = null)
 {
-    /// <summary>Whether the log has no size limit that could explain a missing position. The journal also removes
-    /// entries by age and at a reboot, and only an operator shortens an unlimited file. False if the driver's options
-    /// are unknown.</summary>
+    /// <summary>Whether the log is not rotated by size, so that a missing read position need not mean that rotation has
+    /// removed unread lines. This is true for journald, which also removes entries by age and at a reboot, and for
+    /// json-file without <c>max-size</c>, which only an operator shortens. False if the options of json-file are
+    /// unknown.</summary>
     internal bool HasNoSizeLimit => Type == "journald" || (Type == "json-file" && Config is not null && !Rotates);
 
-    /// <summary>Whether the engine rotates the log files. For other drivers, Docker serves logs from a rotating
-    /// cache.</summary>
+    /// <summary>Whether the engine rotates the log files. json-file rotates only with <c>max-size</c>, and journald and
+    /// k8s-file do not. The local driver always rotates, and so does the cache from which Docker serves the logs of all
+    /// other drivers.</summary>
     internal bool Rotates =>
         Type == "json-file" ? Config?.ContainsKey("max-size") == true : Type is not (null or "journald" or "k8s-file");
 

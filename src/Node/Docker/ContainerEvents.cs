@@ -25,7 +25,8 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
     /// set back.</summary>
     private const long DisorderMax = UnixNanoseconds.PerSecond;
 
-    /// <summary>How long an event waits for discovery to report its container.</summary>
+    /// <summary>How long an event waits for discovery to report its container. Right after the start, events may wait
+    /// until <see cref="FirstTargetWait"/> has passed.</summary>
     private static readonly TimeSpan TargetWait = TimeSpan.FromSeconds(3), FirstTargetWait = TimeSpan.FromSeconds(10);
 
     private readonly SourceKey _source = new(context.Host.Id, Key);
@@ -110,7 +111,8 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
             && attributes.TryGetValue(EventReader.HealthAttribute, out var result)
             && result is "healthy" or "unhealthy" ? result : null;
 
-    /// <returns>The event in logfmt; empty for other events.</returns>
+    /// <returns>The logfmt lines for the event. Empty unless it is an exit, an out-of-memory event, a start or a health
+    /// status.</returns>
     private static byte[][] Describe(Message message, ExitVerdict verdict)
     {
         var container = $"container={Quote(message.FindAttribute("name") ?? message.GetContainerId())}";

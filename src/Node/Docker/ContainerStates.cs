@@ -5,8 +5,8 @@ namespace Weir.Node.Docker;
 /// <seealso href="docs/formats/docker-positions.md"/>
 internal sealed class ContainerStates(string stored)
 {
-    /// <summary>Beyond this many containers, the oldest state is evicted. The stored text then has at most 23
-    /// KiB.</summary>
+    /// <summary>Beyond this many containers, the oldest exit is evicted, or the oldest health result if there is no
+    /// exit. The stored text therefore has at most 23 KiB.</summary>
     private const int ContainersMax = 1024;
 
     private const int ShortIdLength = 12;

@@ -175,7 +175,8 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
     private async Task RunOnceAsync(CancellationToken cancel)
     {
         var position = await context.Positions.ResumeAsync(_source, cancel);
-        Runs.NoteFailed(isBeingRemoved: false); // after a fault, lines may have been read and abandoned
+        // Treat the log as unread: if this is a restart after a fault, lines may have been read but never delivered.
+        Runs.NoteFailed(isBeingRemoved: false);
         var place = position is null ? StartOf() : ContainerPlace.Of(position);
         await using var output = new LogOutput(context, _progress, place);
         await TailAsync(new LogReader(context, _progress, output), output, cancel);

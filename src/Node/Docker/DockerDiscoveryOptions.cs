@@ -38,7 +38,8 @@ public sealed record DockerDiscoveryOptions : IValidated
     [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Filters for containers. All of them have to match.</summary>
+    /// <summary>Filters for containers. Filters with different names all have to match. The values of filters with the
+    /// same name are combined into one filter.</summary>
     [Block("filter")]
     public IReadOnlyList<DockerFilter> Filters { get; init; } = [];
 
@@ -69,7 +70,8 @@ public sealed record DockerFilter
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary>Values of the filter. One of them has to match.</summary>
+    /// <summary>Values of the filter. For <c>label</c>, Docker requires all of them to match. For filters such as
+    /// <c>name</c> and <c>status</c>, one match is enough.</summary>
     [Argument("values", Required = true)]
     public IReadOnlyList<string> Values { get; init; } = [];
 }

@@ -17,8 +17,8 @@ internal enum EngineKind : byte
 {
     Docker,
 
-    /// <summary>A Docker version that reports a damaged log as an error. Versions 27.2 and 27.3 do too, but have the
-    /// API version of 27.4.</summary>
+    /// <summary>Docker 23 to 27.1, which reports a damaged log as an error. Versions 27.2 and 27.3 do too, but they
+    /// have the same API version as 27.4, and so are detected as <see cref="Docker"/>.</summary>
     DockerBefore27,
 
     /// <summary>A Docker version that follows a log through inotify. It can miss a rotation at the start of a read, and
@@ -74,7 +74,8 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     }
 
     /// <param name="all">Whether to include containers that are not running.</param>
-    /// <param name="filters">Docker API filters. Every filter must match, with any of its values.</param>
+    /// <param name="filters">Docker API filters, by name. Every filter must match. Most match with any one of their
+    /// values, but <c>label</c> requires all of them.</param>
     public Task<IReadOnlyList<ContainerListResponse>> ListContainersAsync(
         bool all, IReadOnlyDictionary<string, IReadOnlyList<string>> filters, CancellationToken cancel) =>
         ListAsync($"all={(all ? 1 : 0)}{(filters.Count > 0 ? $"&{FormatFilters(filters)}" : "")}", cancel);
@@ -188,7 +189,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         return version < new Version(1, 47) ? EngineKind.DockerBefore27 : EngineKind.Docker;
     }
 
-    // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
+    // The engine expects Unix seconds with a decimal fraction. Nine digits keep the nanoseconds.
     private static string FormatTime(long time) =>
         string.Create(CultureInfo.InvariantCulture, $"{time / 1_000_000_000}.{time % 1_000_000_000:d9}");
 

@@ -32,7 +32,10 @@ internal sealed class EventTargets
 
     private TimeProvider Time => _context.Host.Time;
 
-    /// <param name="mayExpire">False while events may still be unread.</param>
+    /// <summary>Records the labels of the current targets, and forgets the containers that have not been a target for
+    /// <see cref="KeptFor"/>.</summary>
+    /// <param name="mayExpire">Whether containers may be forgotten. Pass false while there may be unprocessed events,
+    /// which still need the labels.</param>
     public void Update(IEnumerable<TailTarget> targets, bool mayExpire)
     {
         lock (_gate)

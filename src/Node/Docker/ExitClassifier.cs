@@ -34,8 +34,8 @@ internal sealed record ClassifiedEvent(Message Message, ExitVerdict Verdict)
 /// container's next event.</remarks>
 internal sealed class ExitClassifier
 {
-    /// <summary>An exit within this time after the engine sent a signal counts as intended. A longer grace period is
-    /// covered too, because it ends with another signal.</summary>
+    /// <summary>An exit within this time after the engine sent a signal counts as intended. If a longer grace period
+    /// runs out, the engine sends SIGKILL, so that exit counts as intended too.</summary>
     public static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(1);
 
     /// <summary>How long an unclassified exit waits for the container's next event.</summary>
@@ -53,8 +53,8 @@ internal sealed class ExitClassifier
     /// without a delay, so a worker with short runs can still be useful.</summary>
     private static readonly TimeSpan PodmanRunMin = TimeSpan.FromSeconds(2);
 
-    /// <summary>An exit within this time after an OOM event is attributed to it. A container can also survive the kill
-    /// of one of its processes.</summary>
+    /// <summary>A failed exit within this time after an OOM event is attributed to that event. A later one is not,
+    /// because a container can survive the kill of one of its processes.</summary>
     private static readonly TimeSpan OomWithin = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, Run> _runs = new(StringComparer.Ordinal);

@@ -27,8 +27,8 @@ internal sealed class SourceRun(
     // it is so new that the engine only lists it. In that case, a start event follows.
     private readonly Dictionary<string, RunMachine> _gone = new(StringComparer.Ordinal);
 
-    // The start times of containers that have no tail, at most ChangesMax. Discovery may report a container only after
-    // its removal.
+    // The start times of containers that have no tail yet, at most ChangesMax. A short-lived container may already be
+    // removed when discovery reports it, and its tail must still know that it ran.
     private readonly Dictionary<string, long> _starts = new(StringComparer.Ordinal);
     private readonly PositionKeeper _keeper = new(context);
     private readonly Signal _hasLeavers = new();
@@ -119,7 +119,8 @@ internal sealed class SourceRun(
         if (_leavers.Count > 0) _hasLeavers.Set();
         _shown = [.. _tails.Values.Select(tail => tail.Actor).OrderBy(actor => actor.Id, StringComparer.Ordinal)];
         context.Metrics.Containers.Set(_tails.Count);
-        // A stopped container is no longer a target, but the rest of its log must still be read.
+        // Report the problems of the current targets. Also report an unreadable log of a container that is no longer a
+        // target, because the rest of a stopped container's log must still be read.
         var problems = Fault.Merge(
             from tail in _shown
             let problem = tail.Progress.Problem
@@ -166,7 +167,8 @@ internal sealed class SourceRun(
 
             tail.Stop();
             context.Logs.Close(tail.Actor.Id);
-            // A stable container can only have been dropped by the configuration, so stop collecting its events too.
+            // A container that has been running for a while is not in a crash loop, so only the configuration can have
+            // removed it from the targets. Stop collecting its events too.
             if (details is { State.Status: "running" }
                 && context.Host.Time.GetUtcNow() - details.GetStartedAt() > StableAfter)
                 _events?.Targets.Set(tail.Actor.Id, null);

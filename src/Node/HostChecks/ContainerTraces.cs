@@ -8,8 +8,8 @@ using Weir.Routing.Delivery;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Adds two things to the readings about containers: a search filter for their lines, and an error line to
-/// quote. Not thread-safe.</summary>
+/// <summary>Adds two things to the results of host checks (<see cref="HostReading"/>) that concern containers: a search
+/// filter for the container's lines, and an error line to quote in the finding. Not thread-safe.</summary>
 /// <param name="store">Null if there is no store, or if it can hold containers of the same name from other
 /// hosts.</param>
 /// <param name="coverage">Null without a store.</param>
@@ -128,8 +128,9 @@ internal sealed class ContainerTraces(
 
         public ContainerTrace CreateTrace() => new() { Filter = Filter ?? "", Error = Quote?.Text ?? "" };
 
-        /// <summary>Follows a new reading. A new incident keeps the previous quote only if the quote is from the
-        /// incident's own run.</summary>
+        /// <summary>Returns the search state for a newer reading of the same check and service. If the reading is about
+        /// a new incident, the searches start again, and the previous error line is kept only if it is from the
+        /// container run that has now failed.</summary>
         public Known Update(HostReading reading)
         {
             if (reading.Container != Incident.Container) return new Known(reading);

@@ -43,7 +43,8 @@ internal static class ContainerConditions
         if (record.HasContainer(removed.GetServiceKey())) return null;
         if (isPruned) return Removed;
 
-        // An intentional removal ends the failure, but does not prove that a failed service is healthy.
+        // A failed container that was removed on purpose is no longer reported as failed, but its service is not
+        // healthy either. So list it as removed while a replacement is still expected.
         var isAwaited = record.Expects(removed) && now - removed.RemovedAt < ServiceHistory.ReplacementWithinMs;
         return isAwaited && before is not (NotBack or Unknown) ? Removed : null;
     }
@@ -71,7 +72,9 @@ internal static class ContainerConditions
             case ContainerPhase.Lost or ContainerPhase.ShutDown:
                 return NotBack;
             case ContainerPhase.Stopping or ContainerPhase.Ended:
-                // On Docker, a service that has ended after a crash was stopped in its crash loop.
+                // The container's last exit was a crash, but it has ended since. For a service on Docker, this means
+                // that someone stopped it during a crash loop, so it counts as stopped. Otherwise it has exited with an
+                // error.
                 if (HasCrashReason(part) && (isPodman || part.IsOptional)) return ExitedWithError;
                 return part.ExitCode == "0" && part.ExitReason is "finished" or "" ? Finished : Stopped;
             default:

@@ -59,7 +59,8 @@ internal sealed class ContainerHistory(EngineRecord record)
         var recent = record.Incidents.Where(incident => IsRecent(incident, now) && !ended.Contains(incident)).ToList();
         record.Incidents.Clear();
         record.Incidents.Add(recent);
-        // A count of 0 ends a finding even while the node is unsure about the crashes of other services.
+        // Report an explicit crash count of 0 for each service whose crash loop has ended. A missing reading would not
+        // resolve the finding while the crash check is unsettled, for example just after the node has started.
         var recovered = CrashLoopEnds.ListEnded(record, nowMs)
             .Select(key => new HostReading { Check = HostCheck.Crashes, Project = key.Scope, Subject = key.Name });
         var unhealthy = _unhealthy.Select(known => CreateIncident(HostCheck.Health, known.Key, known.Value, now));

@@ -21,8 +21,8 @@ internal sealed class ContainerListing
     private readonly Dictionary<ServiceKey, ServiceVersion> _newest = [];
     private readonly HashSet<ServiceKey> _overdue;
 
-    /// <summary>The names of the containers whose failure has brought their service down. They count even if a newer
-    /// container exists, as after a manual rollback.</summary>
+    /// <summary>The names of the containers whose failure has brought their service down. They are still expected to
+    /// run even if the service has a newer container of another version, as after a manual rollback.</summary>
     private readonly HashSet<string> _causes;
 
     /// <summary>Why each overdue replacement container has not started, by container name.</summary>
@@ -90,7 +90,8 @@ internal sealed class ContainerListing
             var isPending = part.Condition is ServiceCondition.Starting or ServiceCondition.Unknown;
             if (isPending && stalled.Contains(part.Name)) part.Condition = ServiceCondition.Stalled;
             if (part.Condition == ServiceCondition.Created) NoteUnstarted(part);
-            // Swarm replaces a task that has crashed, so its crash loop shows only in former tasks.
+            // Swarm replaces a task that has crashed, so a crash loop shows only in its stopped tasks. A task that has
+            // just crashed therefore counts for its service, unless another version has replaced it.
             if (known?.Kind == OwnerKind.Swarm && ContainerConditions.HasJustCrashed(part))
                 part.IsOptional = IsReplaced(listed);
         }

@@ -39,7 +39,8 @@ internal sealed class ContainerLives(EngineRecord record)
         _lookedAt = now;
     }
 
-    /// <returns>The ids of the containers to inspect. There are none while the list agrees with the record.</returns>
+    /// <returns>The ids of the containers to inspect: those whose phase the list and the record do not settle, and on
+    /// Docker those whose health is still "starting".</returns>
     public List<string> ListUnclear(EngineLook look)
     {
         var unclear = look.Containers.Where(listed => IsUnclear(listed, look)).ToList();
@@ -96,7 +97,7 @@ internal sealed class ContainerLives(EngineRecord record)
         return known is null || !known.HasRun || known.HasHealthCheck;
     }
 
-    /// <returns>Whether the event belongs in the record.</returns>
+    /// <returns>Whether the event is relevant to the record, so that the caller should save the record.</returns>
     public bool Take(ClassifiedEvent classified, ContainerDetails? details, long at)
     {
         var message = classified.Message;
@@ -118,7 +119,8 @@ internal sealed class ContainerLives(EngineRecord record)
                 break;
             case "stop" when known is not null:
                 Stops.NoteStop(id, at);
-                // A container that is stopped while it waits for its restart has no further exit.
+                // Record the stop as the reason of the last exit, because a container that is stopped while it waits
+                // for its restart sends no further exit event.
                 if (known.ExitReason == "finished") known.ExitReason = "stopped";
                 if (known.Phase is not (ContainerPhase.Crashed or ContainerPhase.Restarting)) return true;
                 SetPhase(known, ContainerPhase.Ended, at);
@@ -155,7 +157,8 @@ internal sealed class ContainerLives(EngineRecord record)
         ContainerPhase.Stopping => container.PhaseSince + PhaseRules.ConfirmAfterMs,
         ContainerPhase.Created when IsAwaited(container) =>
             Math.Max(container.PhaseSince, _lookedAt) + PhaseRules.ConfirmAfterMs,
-        // The watch gets no event for a pause, so a poll has to confirm that the container still does not work.
+        // Before a container that does not work becomes a finding, a poll has to confirm its state. It may have been
+        // paused in the meantime, and Weir does not subscribe to pause events.
         _ when container.PendingSince > 0 && container.MayBeService() => GetConfirmationAt(container),
         _ => (long?)null,
     });
@@ -170,8 +173,8 @@ internal sealed class ContainerLives(EngineRecord record)
         ContainerShortfalls.NoteState(container, "", at);
     }
 
-    /// <returns>When to poll for a pending container: shortly before its finding is due, and then once a
-    /// minute.</returns>
+    /// <returns>When to poll for a container that has a <see cref="ContainerRecord.PendingState"/>: shortly before its
+    /// finding is due, and then once a minute.</returns>
     private long GetConfirmationAt(ContainerRecord pending)
     {
         var dueAt = pending.PendingSince + (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds;
@@ -215,7 +218,8 @@ internal sealed class ContainerLives(EngineRecord record)
         container.Version ??= Deploys.CreateVersion(listed.Image, listed.ImageID, listed.Labels);
         var phase = PhaseRules.Decide(container, listed, look, record.LeftAt);
         var code = listed.GetExitCode();
-        // The replacement of a server has started and exited without being observed, and may have ended by itself.
+        // A server's new container has started and exited with 0 without Weir seeing either event. It is unknown
+        // whether someone stopped it or it ended by itself.
         if (phase == ContainerPhase.Ended && container.Phase == ContainerPhase.Created && code == "0"
             && ServiceRoles.IsServer(record, container))
             phase = ContainerPhase.Unexplained;
@@ -230,7 +234,8 @@ internal sealed class ContainerLives(EngineRecord record)
 
         if (phase != container.Phase)
         {
-            // A confirmed stop keeps its time, which says whether it came after the crash of another replica.
+            // When a poll confirms a stop, keep the time of the exit instead of the poll's time. OutageRules uses it to
+            // decide whether the stop came after the crash of another replica.
             var isConfirmed = container.Phase == ContainerPhase.Stopping && phase == ContainerPhase.Ended;
             SetPhase(container, phase, isConfirmed ? container.PhaseSince : look.At);
             if (isConfirmed) ServiceRoles.NoteEnd(record, container);

@@ -20,7 +20,8 @@ internal static class ContainerShortfalls
     public static bool IsAwaitingHealth(ContainerListResponse listed) =>
         listed.State == "running" && GetHealth(listed) is not ("" or "healthy" or "unhealthy");
 
-    /// <summary>Records the pending state of a listed container. Call this after its phase was updated.</summary>
+    /// <summary>Updates the <see cref="ContainerRecord.PendingState"/> of a container from the engine's list. Call this
+    /// after its phase was updated.</summary>
     public static void NoteListed(ContainerRecord container, ContainerListResponse listed, EngineLook look)
     {
         // Ignore Podman's health checks, because it never runs them without systemd's timers.
@@ -58,7 +59,8 @@ internal static class ContainerShortfalls
         {
             var running = service.Where(container => container.Phase == ContainerPhase.Running).ToList();
             var condition = running.Count > 0 ? ServiceCondition.Stalled : ServiceCondition.NoneReady;
-            // A container that had already ended when the node began watching is listed, but is no finding.
+            // Skip a container that had already ended when the node began watching. It appears in the list of services,
+            // but does not cause a finding.
             foreach (var container in service.Where(known => known.IsUp() || known.PhaseSince > record.Since))
             {
                 var outage = new Outage(

@@ -19,8 +19,9 @@ internal static class CrashLoopEnds
     public static long? FindEnd(EngineRecord record, List<IncidentRecord> crashes)
     {
         var latest = crashes[^1];
-        // A removal ends the loop only after several crashes. A script may take a project down after each crash, and
-        // one crash does not show the pause before the next start.
+        // Removing the service ends its crash loop only if it has crashed several times. A script may remove the
+        // project after each crash and start it again later, and it takes two crashes to measure how long that cycle
+        // is.
         var changedAt = FindReplacement(record, latest) ?? (crashes.Count > 1 ? FindRemoval(record, latest) : null);
         if (changedAt is null) return null;
         return Math.Max(changedAt.Value, latest.At) + Math.Max(CrashLoop.RecentMs, GetLongestInterval(crashes));

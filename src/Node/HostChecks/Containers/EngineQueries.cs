@@ -35,8 +35,8 @@ internal static class EngineQueries
         }
     }
 
-    /// <returns>Null if the container is gone, if a socket proxy denies the request, or if the container hangs.
-    /// </returns>
+    /// <returns>Null if the container is gone, if the response is an HTTP error (as from a socket proxy) or invalid
+    /// JSON, or if the request times out because the container hangs.</returns>
     public static async Task<ContainerDetails?> TryInspectAsync(
         this DockerEngine engine, string id, CancellationToken cancel)
     {

@@ -4,8 +4,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Docker runs the first health check of a container only after the check's interval, and calls the container
-/// "starting" until then. It is pure.</summary>
+/// <summary>Computes when a container's first health check is overdue. Docker runs that check only after the check's
+/// interval, and reports the health as "starting" until then. It uses no I/O and no clock.</summary>
 internal static class FirstHealthCheck
 {
     /// <summary>Covers the default timeout of 30 s, and the delay of the event with the result.</summary>

@@ -24,13 +24,15 @@ internal static class PhaseRules
     public static ContainerPhase Decide(
         ContainerRecord known, ContainerListResponse listed, EngineLook look, long leftAt)
     {
-        // Docker can send an exit just before it updates its list. A new start has an event of its own.
+        // Ignore a "running" entry just after an exit, because Docker can send the exit event before it updates its
+        // list. If the container has really started again, a start event follows.
         var hasJustExited = Math.Abs(look.At - known.ExitAt) < ConfirmAfterMs;
         if (hasJustExited && !look.IsFirst && listed.State == "running") return known.Phase;
         if (listed.State == "restarting") return ContainerPhase.Restarting;
         if (listed.IsRunning()) return ContainerPhase.Running;
         if (!known.MayBeService()) return ContainerPhase.Ended;
 
+        // Ignore the details on Podman. The rules that use them infer the cause of an exit from Docker's behaviour, but
         // Podman has no daemon that applies restart policies after a boot, and may not report a stop.
         var details = look.IsPodman ? null : look.Details.GetValueOrDefault(listed.ID);
         if (details.GetStartError().Length > 0) return ContainerPhase.FailedToStart;
@@ -43,8 +45,8 @@ internal static class PhaseRules
         var code = listed.GetExitCode();
         var finishedAt = details?.GetFinishedAt() ?? default;
         var hasEngineRestarted = look.IsFirst && WasUp(known) && details is not null && !HasSurvivor(look, finishedAt);
-        // A container that Docker found dead at its own start is lost, whatever its restart policy, because Docker
-        // treats any signal from `docker kill` as a manual stop.
+        // A container that Docker found dead at its own start is lost, even with a restart policy. Docker treats any
+        // earlier signal from `docker kill`, even a reload, as a manual stop, and may then not restart the container.
         if (hasEngineRestarted && known.Phase == ContainerPhase.Running && code == LostCode) return ContainerPhase.Lost;
         // With these restart policies, Docker would have restarted the container, so somebody must have stopped it.
         var policy = details?.HostConfig?.RestartPolicy?.Name;

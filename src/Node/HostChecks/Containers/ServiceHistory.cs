@@ -90,7 +90,8 @@ internal sealed class ServiceHistory(EngineRecord record)
         if (reading.Deploy is not null) reading.CrashesBeganAt = service.CrashesBeganAt;
     }
 
-    /// <returns>The paths of the services whose findings end as removed, and not as resolved.</returns>
+    /// <returns>The services, as <c>PROJECT/NAME</c>, whose failed container was removed. Their findings end as
+    /// removed, and not as resolved.</returns>
     public IEnumerable<string> ListRemoved(long now) => record.Services
         .Where(known => known.Value.RemovedAt > 0 && CrashLoop.IsInWindow(known.Value.LastCrashAt, now))
         .Select(known => known.Key).Union(record.Removed.Values.Select(removed => removed.GetServiceKey().Path));
@@ -102,8 +103,8 @@ internal sealed class ServiceHistory(EngineRecord record)
         foreach (var (key, service) in record.Services)
         {
             service.IsRetired |= service.RemovedAt > 0 && now - service.RemovedAt >= ReplacementWithinMs;
-            // Forget the role of a retired server. It may be a job that was misclassified because its first run was
-            // interrupted.
+            // Forget that a service is a server once it is no longer expected to run. It may be a job that was
+            // misclassified because its first run was interrupted.
             if (service.IsRetired && service.Role == ServiceRole.Server) service.Role = ServiceRole.Unknown;
             NoteEndOfReplaced(service, now);
             if (present.Contains(key)) service.RemovedAt = 0;

@@ -3,16 +3,18 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Classifies services as servers or jobs, which Compose does not declare. The way a service first ends
-/// decides, unless later runs show that it was an interrupted job.</summary>
+/// <summary>Classifies each service as a server, which runs until it is stopped, or a job, which ends by itself.
+/// Compose does not declare this. If the service's first regular exit is a requested stop, it is a server, and if it is
+/// an exit with 0, it is a job. Later runs can show that a supposed server was an interrupted job.</summary>
 internal static class ServiceRoles
 {
     public static void NoteExit(EngineRecord record, ContainerRecord container)
     {
         var service = record.FindService(container.GetServiceKey());
         if (service is null) return;
-        // A success counts as repeated only if the container was created after the previous success. The replicas of a
-        // broken release also end one after another, but are created together.
+        // Two successful exits in a row suggest a job, but only if this container was created after the previous one
+        // had finished. The replicas of a broken release can also exit with 0 one after another, but they are created
+        // together.
         container.FollowsSuccess = service.FinishedAt > 0 && container.CreatedAt >= service.FinishedAt;
         service.FinishedAt = container.ExitReason == "finished" ? container.ExitAt : 0;
         if (container.ExitReason == "stopped") service.StoppedVersion = container.Version;
@@ -49,8 +51,9 @@ internal static class ServiceRoles
         container.Phase is ContainerPhase.Stopping or ContainerPhase.Ended && container.ExitReason == "finished"
         && IsServer(record, container) && !IsInterruptedJob(record, container);
 
-    /// <summary>Whether a supposed server is really a job: the same version that was once stopped has now finished, or
-    /// two containers in a row have finished.</summary>
+    /// <summary>Whether a supposed server is really a job. The container must have no restart policy and must have
+    /// finished with 0. In addition, either the same version was once stopped, or the service's previous container
+    /// finished with 0 too.</summary>
     private static bool IsInterruptedJob(EngineRecord record, ContainerRecord container)
     {
         if (container.ExitReason != "finished" || !container.LacksRestartPolicy) return false;
