@@ -60,8 +60,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node;
 
-/// <summary>Lists every type that is serialised as JSON. The compiler generates the code, because the native build has
-/// no reflection. Serialising a type that is missing here throws, in every build.</summary>
+/// <summary>Lists every type that is serialised with the options of <see cref="JsonText"/>. The compiler generates the
+/// code, because the native build has no reflection. Serialising a type that is missing here throws, in every
+/// build.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 // Answers of the admin endpoint.
 [JsonSerializable(typeof(ActorStatus))]

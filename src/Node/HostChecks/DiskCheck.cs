@@ -7,7 +7,8 @@ namespace Weir.Node.HostChecks;
 /// <summary>Measures the space and inodes of the file systems, and notices those that hang.</summary>
 internal sealed class DiskCheck(HostMachine machine, HostFiles files, TimeProvider time)
 {
-    /// <summary>A change of the free amount below this fraction is not reported to the writers.</summary>
+    /// <summary>While a file system's used percentage stays the same, a change of its free space or free inodes below
+    /// this fraction is not reported to the writers.</summary>
     private const double NoisePart = 0.02;
 
     /// <summary>How long to wait for a file system. One that hangs causes this delay only once, because it is not

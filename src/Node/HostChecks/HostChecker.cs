@@ -19,14 +19,17 @@ internal sealed class HostChecker
     /// then.</summary>
     private static readonly TimeSpan SecondLookAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>The delay after a change, so that the events of one exit, or of a replay, share a report.</summary>
+    /// <summary>How long to wait after a platform reports a change, so that related events share one report: those of
+    /// one container exit, or the past events that an engine replays.</summary>
     private static readonly TimeSpan EventsGap = TimeSpan.FromSeconds(2);
 
-    /// <summary>For this long after the start, results count as unsettled, because after a boot file systems can be
-    /// mounted and components configured late.</summary>
+    /// <summary>For this long after the node's start, the checks are reported as unsettled, which means that a missing
+    /// reading does not resolve a finding. After a boot, file systems can be mounted and components configured
+    /// late.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(2);
 
-    /// <summary>A report includes deploys up to this age, because a new error can reach the evaluator late.</summary>
+    /// <summary>A report includes deploys up to this age. It is twice the time within which an error is attributed to a
+    /// deploy, because the error can reach the evaluator late.</summary>
     private const long DeployAgeMsMax = 2 * Deploys.MentionedMs;
 
     private readonly Lock _publishing = new();
@@ -178,8 +181,9 @@ internal sealed class HostChecker
         return kills.Select(kill => DateTimeOffset.FromUnixTimeMilliseconds(kill.LastAt)).DefaultIfEmpty().Max();
     }
 
-    /// <summary>Reads the platforms' reports. An unused address is not reported as unsettled, or it would keep the
-    /// findings of a working platform from resolving.</summary>
+    /// <summary>Reads the platforms' reports. If a platform has never responded while another of its kind has, its
+    /// checks are not reported as unsettled. That would keep the findings of the working platform from
+    /// resolving.</summary>
     private IEnumerable<HostReport> ReadPlatforms()
     {
         foreach (var watch in _watches)
@@ -197,8 +201,8 @@ internal sealed class HostChecker
         var report = new HostReport { BootId = _bootId };
         report.Unsettled.Add(
             Uptime < WarmUp ? Enum.GetValues<HostCheck>() : parts.SelectMany(part => part.Unsettled).Distinct());
-        // The checks for stopped containers and for units skip the warm-up, because an engine's and systemd's lists are
-        // complete at once.
+        // The checks for stopped containers and for systemd units are settled after SecondLookAfter already, not after
+        // WarmUp, because the first list from an engine or from systemd is complete.
         var knowsContainers = _watches.Any(watch => watch.Kind == PlatformKind.Containers)
             && !parts.Exists(part => part.Unsettled.Contains(HostCheck.Down));
         if (knowsContainers && Uptime >= SecondLookAfter) report.Unsettled.Remove(HostCheck.Down);
@@ -251,8 +255,9 @@ internal sealed class HostChecker
         Deployed?.Invoke();
     }
 
-    /// <summary>Whether a reading should wait for its error line. After Weir starts, an engine replays its exits before
-    /// the sources have read the errors that preceded them.</summary>
+    /// <summary>Whether to leave a reading about a crash out of the report for now, because the error line to quote may
+    /// not have been read yet. Just after Weir starts, an engine replays past exits before the sources have read the
+    /// errors that preceded them.</summary>
     private bool IsAheadOfItsLines(HostReading reading) =>
         reading.Check is HostCheck.Crashes or HostCheck.Down or HostCheck.UnitFailed
         && reading.Trace is null or { Error: "" }

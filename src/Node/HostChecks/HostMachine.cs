@@ -14,7 +14,8 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
     /// <summary>The path of the file in which <see cref="PoolSizes"/> stores the sizes of ZFS pools.</summary>
     public string? PoolSizesPath { get; init; }
 
-    /// <summary>Where the platforms keep their records.</summary>
+    /// <summary>The folder in which the watches of container engines and systemd store their state across restarts;
+    /// null keeps it only in memory.</summary>
     public string? RecordFolder { get; init; }
 
     /// <summary>No node has run on this storage before.</summary>

@@ -8,8 +8,9 @@ namespace Weir.Node.HostChecks;
 /// <c>/proc/vmstat</c>. That needs no access to the kernel's log, and names no process.</summary>
 internal sealed class MemoryCheck(HostMachine machine, HostFiles files, TimeProvider time)
 {
-    /// <summary>The tolerance for matching a kill, because an engine's event and the kernel's counter can fall on
-    /// different sides of a check.</summary>
+    /// <summary>A container's out-of-memory kill also explains an increase of the kernel's counter if it was up to this
+    /// long before the previous check. The engine's event and the increase can fall on different sides of a
+    /// check.</summary>
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(5);
 
     private readonly Queue<(long At, long Kills)> _recent = new();

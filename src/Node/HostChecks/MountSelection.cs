@@ -88,7 +88,8 @@ internal sealed class MountSelection
 
     private static string GetPool(string dataset) => dataset.Split('/')[0];
 
-    /// <summary>Returns, for each ZFS pool, the mounted dataset that is least likely to have a quota.</summary>
+    /// <summary>Returns, for each ZFS pool, the dataset with the shortest mount point. It represents the pool, because
+    /// it is the least likely to have a quota.</summary>
     private static List<string> ListTopDatasets(IEnumerable<Mount> mounts) =>
     [
         .. mounts.Where(mount => mount.Type == "zfs").OrderBy(mount => mount.MountPoint.Length)

@@ -5,7 +5,8 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Builds the digest from which the writers learn which names select an instance on this node.</summary>
+/// <summary>Builds the digest of this node's services: the hashes of the project, service and instance names that
+/// <c>weir services NAME</c> accepts. From it, the writers learn which services may run on this node.</summary>
 internal static class OwnServices
 {
     /// <param name="origins">The origins of the node's lines, whose labels can name a service differently from its

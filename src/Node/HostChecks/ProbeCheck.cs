@@ -9,7 +9,8 @@ namespace Weir.Node.HostChecks;
 /// <summary>Reads the latest results of <c>prometheus.exporter.blackbox</c>. It probes nothing itself.</summary>
 internal static class ProbeCheck
 {
-    /// <summary>A result is outdated after this many of its intervals: the target is no longer scraped.</summary>
+    /// <summary>A probe result is ignored once it is older than this many of its intervals, and older than
+    /// <see cref="AgeMin"/>. Its target is then taken to be no longer scraped.</summary>
     private const int IntervalsMax = 3;
 
     private static readonly TimeSpan AgeMin = TimeSpan.FromMinutes(5), FirstAgeMax = TimeSpan.FromDays(1);

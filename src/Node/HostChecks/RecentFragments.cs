@@ -22,7 +22,8 @@ internal sealed class RecentFragments
     // Enabled from the start, because sources read the history of containers before the first host check.
     private bool _isEnabled = true;
 
-    /// <summary>Turns buffering on or off. A node without containers needs no buffer.</summary>
+    /// <summary>Turns buffering on or off. A node needs the buffer only if it watches a platform, such as Docker or
+    /// systemd, or runs in a pod.</summary>
     public void SetEnabled(bool isEnabled)
     {
         lock (_gate)

@@ -18,7 +18,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
 {
     private readonly QuoteWindow _window = new(reading);
 
-    /// <summary>The line to quote, set by <see cref="Find"/>; null if the run has logged nothing.</summary>
+    /// <summary>The line to quote, set by <see cref="Find"/>; null if no line of the failed run was found.</summary>
     public Quote? Quote { get; private set; }
 
     private bool IsOfUnit => FindingKind.IsOfUnit(reading.Check);

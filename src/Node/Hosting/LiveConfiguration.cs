@@ -102,8 +102,8 @@ internal sealed class LiveConfiguration(
         }
     }
 
-    /// <summary>Logs the state of every component at debug level. A reload that enables that level does not restart
-    /// unchanged components, so they would log nothing.</summary>
+    /// <summary>Logs the state of every component at debug level. A reload that enables debug logging does not restart
+    /// unchanged components, so the log would otherwise say nothing about them.</summary>
     private void LogComponents()
     {
         if (!node.Log.IsEnabled(LogSeverity.Debug)) return;

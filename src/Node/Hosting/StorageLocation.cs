@@ -8,7 +8,8 @@ namespace Weir.Node.Hosting;
 /// <summary>Settles the storage path of a node that runs with the command line of Alloy or Promtail.</summary>
 internal static class StorageLocation
 {
-    /// <summary>Chooses the storage path from Alloy's command line. Call it before anything is stored.</summary>
+    /// <summary>Chooses the storage path of a node that runs with Alloy's command line in Weir's container image.
+    /// Elsewhere, it returns the settings unchanged. Call it before anything is stored.</summary>
     public static NodeSettings ChooseForAlloy(NodeSettings settings, IProcessLog log)
     {
         if (settings.Dialect != Dialect.Alloy || ImageVolume.Find() is not { } volume) return settings;

@@ -18,8 +18,8 @@ internal sealed class VariableReport(VariableContext start, ConfigurationState s
     private readonly UnusedVariables _variables = UnusedVariables.ReadProcess();
     private volatile BuiltNode? _node;
 
-    /// <summary>One status entry for each unused variable, because an entry shows only one fault of each
-    /// code.</summary>
+    /// <summary>The entries that are listed beside the components in the node's status. Each unused variable gets its
+    /// own, because one entry shows only one fault of each code.</summary>
     public IEnumerable<ComponentState> Shown =>
         Find().Select(fault => ComponentState.Create($"{Id}.{fault.Subject}", fault, state.InForceSince));
 

@@ -17,8 +17,8 @@ internal static class Deploys
     /// deploy.</summary>
     public const long MentionedMs = 30 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>How long before its deploy an error may appear. Docker records a start when the process already runs,
-    /// and alerts round times down to seconds.</summary>
+    /// <summary>How much earlier than a deploy an error may be stamped, and still be attributed to that deploy. Docker
+    /// records a start when the process already runs, and alerts round times down to seconds.</summary>
     private const long EarlyMsMax = 1500;
 
     private const int ShortIdLength = 12;

@@ -25,13 +25,15 @@ internal static class HostCheckLimits
     /// <summary>How long a crash counts towards a crash loop.</summary>
     public static readonly TimeSpan CrashWindow = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long after a crash a service without a running container is down.</summary>
+    /// <summary>How long a service may stay down before that is a finding, after its container has crashed or failed to
+    /// start, or its systemd unit has failed.</summary>
     public static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>A container in a crash loop starts again within this time.</summary>
     public static readonly TimeSpan RestartDelayMax = TimeSpan.FromSeconds(70);
 
-    /// <summary>How long a pod may be unable to start, and how long pods that were ready may be unready.</summary>
+    /// <summary>How long a pod may be unable to start, or all pods of a workload that were ready may be unready, before
+    /// that is a finding.</summary>
     public static readonly TimeSpan BrokenPodAfter = TimeSpan.FromMinutes(2);
 
     /// <summary>How long an instance that should run may fail to work before it is a finding, for example while it

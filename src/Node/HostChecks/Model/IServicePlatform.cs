@@ -24,9 +24,10 @@ internal interface IServicePlatform
     /// <returns>When the report can next change without any event; null if it cannot.</returns>
     DateTimeOffset? FindNextChange(DateTimeOffset after);
 
-    /// <param name="needsDetails">Selects the instances to measure.</param>
-    /// <returns>Null if the platform has not listed its instances within <see cref="HostCheckLimits.ListTimeMax"/>.
-    /// </returns>
+    /// <param name="needsDetails">Selects the instances for which the platform may fetch details that cost extra
+    /// requests, such as a container's uptime and resource usage.</param>
+    /// <returns>Null if the platform has not listed its instances within
+    /// <see cref="HostCheckLimits.ListTimeMax"/>.</returns>
     Task<List<InstancePart>?> ListAsync(Func<InstancePart, bool> needsDetails);
 
     /// <summary>Waits until the watch has seen the changes made before the call, so that a check does not judge the
@@ -44,8 +45,9 @@ internal interface IServicePlatform
     /// <summary>Lists the faults of Weir itself that the watch has found, as of the last <see cref="Read"/>.</summary>
     List<Fault> ListFaults() => [];
 
-    /// <summary>Lists the names of the platform's instances without I/O. Checks use them while this node is
-    /// unreachable.</summary>
+    /// <summary>Lists the names of the platform's instances without I/O. While this node is unreachable, <c>weir
+    /// services --check</c> uses the last reported names to decide whether the node may run the service in
+    /// question.</summary>
     /// <returns>Null if the names are unknown, so that any instance may run here.</returns>
     List<(ServiceKey Service, string Instance)>? ListNames() => null;
 }
@@ -60,5 +62,6 @@ internal sealed record PlatformContext(Signal Changed, TimeProvider Time, string
     public DateTimeOffset StartedAt { get; init; }
 }
 
-/// <summary>A platform that a component implies. One watch runs for each address, until its options change.</summary>
+/// <summary>A platform to watch because a configured component uses it, such as the engine of a
+/// <c>loki.source.docker</c>. One watch runs for each address, and is restarted when the options change.</summary>
 internal sealed record PlatformSource(string Address, object? Options, Func<PlatformContext, IServicePlatform> Create);

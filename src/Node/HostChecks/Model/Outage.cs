@@ -23,7 +23,8 @@ internal sealed record Outage(
     /// <summary>The number of failures.</summary>
     public int Count { get; init; } = 1;
 
-    /// <summary>The time of the first failure; 0 if no log line can explain the outage.</summary>
+    /// <summary>The time of the first failure; 0 if the platform reports none, as for a container that failed to
+    /// start.</summary>
     public long FirstAt { get; init; }
 
     public long LastAt { get; init; }

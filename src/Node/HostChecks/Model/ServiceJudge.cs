@@ -118,8 +118,8 @@ internal static class ServiceJudge
         };
     }
 
-    /// <summary>Returns the finding and the delay for an outage. Any outage becomes a finding if it lasts; a known
-    /// cause only shortens the delay.</summary>
+    /// <summary>Returns the kind of finding and the delay for an outage. A condition with a known cause has its own
+    /// rule. Any other outage becomes a finding after <see cref="HostCheckLimits.ShortfallAfter"/>.</summary>
     private static FindingRule FindRule(Outage outage) =>
         FindKnownCause(outage) ?? new FindingRule(GetShortfallKind(outage), HostCheckLimits.ShortfallAfter);
 

@@ -47,7 +47,8 @@ internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<Unit
             var required = await readAsync(name);
             if (required?.State == UnitState.Failed) return true;
             if (required?.IsUntried != true) continue;
-            // Treat an untried device unit as failed. It never gets that state, because only the wait for it times out.
+            // Treat a device unit that never became active as failed. A missing device does not get the state "failed",
+            // because only the job that waits for it times out.
             if (name.EndsWith(".device", StringComparison.Ordinal)) return true;
             if (await HasFailedRequirementAsync(required, visited)) return true;
         }

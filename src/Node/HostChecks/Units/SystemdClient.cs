@@ -26,8 +26,8 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         if (!isSubscribed) throw new IOException("systemd rejected the subscription to its signals");
     }
 
-    /// <summary>Throws if the host is shutting down. A shutdown stops all units, and some fail on the way, so it is
-    /// treated as a lost connection, and the record keeps the earlier state.</summary>
+    /// <summary>Throws if the host is shutting down. A shutdown stops all units, and some fail on the way. Treating it
+    /// as a lost connection keeps those failures out of Weir's stored record of the units.</summary>
     public async Task EnsureRunningAsync(CancellationToken cancel)
     {
         var state = await GetAsync("SystemState", VariantValueType.String, cancel);

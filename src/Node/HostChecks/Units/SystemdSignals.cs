@@ -85,8 +85,8 @@ internal sealed class SystemdSignals
         Add(new UnitSignal.Changed(unit, new UnitProperties(values).ReadStatus()));
     }
 
-    /// <summary>Queues a trigger's change only if its state differs, because systemd also signals each connection of
-    /// some sockets, each run of a timer, and each reload.</summary>
+    /// <summary>Queues the change of a socket, timer or path unit only if its state differs from the last one. systemd
+    /// also signals each connection of some sockets, each run of a timer, and each reload.</summary>
     private void ReceiveTriggerChange(string trigger, UnitProperties properties)
     {
         var state = properties.IsActive ? UnitState.Running : properties.State;

@@ -41,8 +41,8 @@ internal readonly struct UnitAbsences(UnitRecord unit, UnitFacts status, UnitSet
 
     public void Update()
     {
-        // A unit with a queued job is not left down, because a job is a request to start or stop it. So `systemctl
-        // stop` clears the record of an absence.
+        // A unit with a queued job does not count as left down, because somebody has asked to start or stop it. An
+        // operator can therefore clear a recorded absence with `systemctl stop`.
         var isLeftDown = status.State == UnitState.Inactive && !status.HasJob && setup.IsEnabled;
         var hasLoadError = setup.LoadError.Length > 0;
         // Ignore the type of a unit that failed to load, because systemd treats a unit file without ExecStart as a

@@ -10,8 +10,8 @@ namespace Weir.Node.HostChecks.Units;
 /// <param name="now">Milliseconds since the epoch.</param>
 internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts? status, UnitSetup? setup, long now)
 {
-    /// <summary>How long after a boot a unit is still awaited, because a script or an operator may start it
-    /// late.</summary>
+    /// <summary>How long a unit that ran before a reboot may stay inactive after it before it is shown as not back. A
+    /// script or an operator may start it late.</summary>
     private const long ReturnMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>When the unit last failed or crashed; 0 if it never has.</summary>
@@ -21,12 +21,13 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     /// loop lasts as long as the failure.</summary>
     private bool IsInCrashLoop => unit.IsInCrashLoop && (IsDown || CrashLoop.IsInWindow(LastAt, now));
 
-    /// <summary>Whether systemd started the current run automatically. If not, somebody requested it, and the exits
-    /// before a deploy must not fail its check. systemd keeps its restart count if the request comes during a restart
-    /// delay.</summary>
+    /// <summary>Whether systemd started the current run automatically. Otherwise somebody requested the run, as in a
+    /// deploy, and earlier exits must not fail <c>weir services --check</c>. A restart count above 0 does not prove an
+    /// automatic start, because systemd keeps the count if the request comes during a restart delay.</summary>
     private bool WasRestartedBySystemd => status?.Restarts > unit.RestartsAtExit;
 
-    /// <summary>Whether the last run was brief, and the next one has not lasted longer yet.</summary>
+    /// <summary>Whether the unit's last run exited with 0 within a minute, and the unit either waits for its automatic
+    /// restart or has run for less than a minute since that restart.</summary>
     private bool KeepsEnding
     {
         get
@@ -97,7 +98,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             {
                 Cause = unit.Failure is null ? Cause : $"{Cause}; systemd no longer restarts it",
                 Count = Math.Max(unit.Crashes.Count, CrashLoop.CrashesMin),
-                // The finding is sent at once, when the lines of the latest run may not have arrived yet.
+                // Also allow quoting from the previous run. The finding is sent at once, when the lines of the latest
+                // run may not have arrived yet.
                 RunStartedAt = unit.PreviousRunStartedAt > 0 ? unit.PreviousRunStartedAt : unit.RunStartedAt,
             };
         }
@@ -168,7 +170,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         if (unit.Shortfall is not null)
         {
             var outage = CreateOutage(ServiceCondition.Stalled, unit.Shortfall);
-            // A crash before this start does not explain it.
+            // Ignore a crash from before the unit began to stall. It does not explain the stall, so its lines must not
+            // be quoted.
             yield return outage with { Cause = StateCause, LastAt = LastAt >= unit.Shortfall.Since ? LastAt : 0 };
         }
 
@@ -193,17 +196,18 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             IsAnnounced = !downtime.IsInherited, Detail = UnitRemedy.NotRunning,
         };
 
-    /// <summary>Creates an outage. A start time in the future, after the clock was set back, is reset so that the
-    /// finding does not wait for the clock.</summary>
+    /// <summary>Creates an outage. If it seems to begin in the future, because the clock was set back, its start is set
+    /// to 0, so that the finding is due at once.</summary>
     private Outage CreateOutage(ServiceCondition condition, long since)
     {
-        // A stalled unit is exempt, because a slow start is no failure yet, and clocks are often corrected during a
-        // boot.
+        // A stalled unit keeps a start time in the future, because a slow start is no failure yet, and clocks are often
+        // corrected during a boot.
         var beganAt = since > now && condition != ServiceCondition.Stalled ? 0 : since;
         return new Outage(PlatformKind.Systemd, new ServiceKey("", name), name, condition, beganAt)
         {
             Detail = Result, Cause = Cause, FirstAt = since, LastAt = LastAt,
-            // A dependency has prevented a run, so no line of the unit explains that.
+            // If a failed dependency has prevented the run, do not quote the unit's earlier lines, because they do not
+            // explain that.
             RunStartedAt = unit.Result == UnitRules.Dependency ? LastAt : unit.RunStartedAt,
             RunEndedAt = FindNextRunStart(),
         };
@@ -246,14 +250,16 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         var hasJustCrashed = WasRestartedBySystemd && Math.Abs(now - LastAt) < CrashLoop.RecentMs;
         if (hasJustCrashed) return IsInCrashLoop ? ServiceCondition.Crashing : ServiceCondition.RecentlyCrashed;
 
-        // A unit that is missing after a boot is awaited at first, and then shown as not back for a day.
+        // A unit that ran before a reboot and has not started since is "awaited" for the first 5 minutes, and then
+        // shown as not back for a day.
         var missingMs = now - unit.MissingSince;
         var isMissing = unit.MissingSince > 0 && missingMs < ReturnMsMax + TimeSpan.MillisecondsPerDay;
         if (isMissing) return missingMs < ReturnMsMax ? ServiceCondition.Awaited : ServiceCondition.NotBack;
 
         return unit.Phase switch
         {
-            // The old process keeps running after a restart that systemd has rejected.
+            // systemd rejects a restart if it cannot load the unit's file. The old process then keeps running, so an
+            // active unit does not prove that the restart worked.
             UnitPhase.Active or UnitPhase.Finished when setup?.LoadError.Length > 0 => ServiceCondition.Unknown,
             _ when status?.State == UnitState.Unknown => ServiceCondition.Unknown,
             UnitPhase.Active when KeepsEnding => ServiceCondition.Unknown,

@@ -23,7 +23,8 @@ internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSe
         _ => true,
     };
 
-    /// <summary>Whether a unit that has had a long wait for its restart has stayed up since.</summary>
+    /// <summary>Whether the unit has been running for the whole crash window of 10 minutes. That ends a finding about a
+    /// long wait for its restart.</summary>
     public static bool HasRecovered(UnitFacts status, long now) =>
         status.State == UnitState.Running && now - status.ActiveSince >= CrashLoop.WindowMs;
 
@@ -37,8 +38,8 @@ internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSe
         if (status.State == UnitState.Activating && unit.Shortfall?.IsInherited == true)
             unit.Shortfall = new UnitDowntime { Since = GetChangeTime(status) };
 
-        // A failed trigger matters only while the unit is inactive. In a container, journald works although its audit
-        // socket has failed.
+        // A failed socket, timer or path unit matters only while its service is inactive. In a container, for example,
+        // journald works although its audit socket has failed.
         if (setup.Trigger?.HasFailed != true || status.IsActive) unit.TriggerFailure = null;
         else unit.TriggerFailure ??= new UnitDowntime { Since = GetChangeTime(setup.Trigger.Status, status) };
 

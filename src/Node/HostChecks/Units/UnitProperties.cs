@@ -71,7 +71,8 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
     {
         if (LeftActiveAt < dependent.EnteredActiveAt || LeftActiveAt > dependent.LeftActiveAt) return false;
         var status = ReadStatus();
-        // An automatic restart has already cleared the result.
+        // Count a unit that systemd has restarted automatically as failed, because the restart has already cleared its
+        // result.
         if (status.Restarts > 0 && status.State is UnitState.Activating or UnitState.Running) return true;
         return status.Result is not ("" or UnitFacts.Success) && !status.MayHaveBeenStopped(ReadSetup());
     }
@@ -134,9 +135,10 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         };
     }
 
-    /// <summary>Returns when the latest run began. The main process starts only after <c>ExecStartPre</c>. The other
-    /// two timestamps also change after a run has ended: when a restart delay begins, and when the start limit rejects
-    /// a start.</summary>
+    /// <summary>Returns when the latest run began, in microseconds since the epoch. It takes the earlier of the start
+    /// attempt and the start of the main process, because each can be too late. The main process starts only after
+    /// <c>ExecStartPre</c>. The timestamps of the attempt also change after a run has ended: when a restart delay
+    /// begins, and when the start limit rejects a start.</summary>
     private long FindRunStart()
     {
         var triedAt = Math.Max(GetNumber("InactiveExitTimestamp"), GetNumber("ConditionTimestamp"));

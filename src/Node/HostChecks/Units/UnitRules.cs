@@ -38,7 +38,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     public void ApplyChange()
     {
-        // Without its timer, a job has no next run that could end its failure.
+        // The failure of a timer's service normally lasts until a later run succeeds. If the timer is gone, there is no
+        // later run, so treat it as an ordinary failure.
         if (unit.HasTimer && !setup.HasTimer) unit.Failure?.IsOfTimer = false;
         unit.HasTimer = setup.HasTimer;
         unit.RestartsAtExit = Math.Min(unit.RestartsAtExit, status.Restarts);
@@ -132,7 +133,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private void NoteRestart()
     {
-        // Exclude a restart that is already queued, because systemd counts it when it queues the job.
+        // Record systemd's restart count without a restart that is already queued, because systemd increments the count
+        // when it queues the restart job.
         unit.RestartsAtExit = status.HasJob ? Math.Max(unit.RestartsAtExit, status.Restarts - 1) : status.Restarts;
         // Ignore this status. When the next run starts, systemd resets the result to success before it changes the
         // state.
@@ -148,7 +150,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         }
 
         if (unit.Phase == UnitPhase.Restarting && unit.EndedRun == status.Run) return;
-        // A job's retry can be hours away, so its failed run counts at once.
+        // A oneshot service with a timer may be retried only hours later, so its failed run counts as a failure at
+        // once.
         if (setup is { HasTimer: true, IsOneShot: true })
         {
             NoteFailedRun();
@@ -164,7 +167,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         ExpireCrashes();
         if (unit.Crashes.Count >= CrashesMax) unit.Crashes.RemoveAt(0);
         unit.Crashes.Add(now);
-        // A unit has one finding at a time, so an announced failure is not replaced by a crash loop.
+        // A unit has one finding at a time, so no crash loop begins while the unit has a failure that raises an alert.
+        // An inherited failure, from before Weir watched the unit, raises none.
         unit.IsInCrashLoop |= CrashLoop.Holds(unit.Crashes.Count) && unit.Failure?.IsInherited != false;
     }
 

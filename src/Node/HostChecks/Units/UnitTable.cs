@@ -9,7 +9,9 @@ internal sealed class UnitTable(SystemdRecord record)
 {
     public const int UnitsMax = 4096;
 
-    /// <summary>The longest time from the node's start to its first listing of the units, on a busy host.</summary>
+    /// <summary>The longest expected time from the node's start to its first listing of the units, on a busy host. A
+    /// failure that is older at the first listing raises no alert, even if it came after
+    /// <see cref="NodeStartedAt"/>.</summary>
     private const long FirstListMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
     private readonly Dictionary<string, UnitFacts> _statuses = [];
@@ -36,10 +38,12 @@ internal sealed class UnitTable(SystemdRecord record)
         return units;
     }
 
-    /// <returns>The units that matter even if systemd has unloaded them.</returns>
+    /// <returns>The units that were last seen starting, running or in trouble. They must be read even if systemd has
+    /// unloaded them, and no longer lists them.</returns>
     public List<string> ListExpected() => [.. Units.Where(unit => !IsIdle(unit.Value)).Select(unit => unit.Key)];
 
-    /// <returns>The units whose setup is needed to apply these signals. A reload repeats each unit's status.</returns>
+    /// <returns>The units whose setup must be read to apply these signals. A signal that repeats a unit's known status
+    /// is skipped, because a reload of systemd sends one for each unit.</returns>
     public List<string> ListAffected(List<UnitSignal> signals) =>
     [
         .. signals.SelectMany(signal => signal switch
@@ -141,8 +145,8 @@ internal sealed class UnitTable(SystemdRecord record)
         RemoveIdle();
         foreach (var (_, unit) in Units)
         {
-            // Mark each unit that ran before the boot as missing. UnitRules clears the mark if it runs again, or if
-            // another unit can activate it.
+            // Mark each unit that ran before the boot as missing. UnitRules keeps the mark only while the unit is
+            // inactive and disabled, and nothing can activate it.
             if (unit.Phase == UnitPhase.Active && !unit.HasTimer && !record.HasLeftEarly) unit.MissingSince = bootedAt;
             if (unit.Absence?.Kind == UnitAbsenceKind.Ended) unit.Absence = null;
             if (unit.Absence is not null) unit.MissingSince = bootedAt;

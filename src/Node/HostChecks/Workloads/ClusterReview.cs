@@ -123,8 +123,8 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
         reading.Deploy?.FirstPods.Clear();
     }
 
-    /// <summary>Keeps the oldest readings of each check, up to the limit. The findings of the others are held, and the
-    /// list of services still shows them all.</summary>
+    /// <summary>Keeps the oldest readings of each check, up to the limit. For the dropped readings, findings that are
+    /// already open stay open, and the list of services still shows every trouble.</summary>
     private void LimitReadings()
     {
         var kept = Report.Readings.DistinctBy(reading => (reading.Check, reading.Project, reading.Subject))

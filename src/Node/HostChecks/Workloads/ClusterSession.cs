@@ -41,7 +41,8 @@ internal sealed class ClusterSession
 
     public IReadOnlyList<ResourceWatch> Watches { get; }
 
-    /// <summary>Identifies the cluster within a fleet. Null until the server has responded.</summary>
+    /// <summary>Identifies the cluster within a fleet, by the start of the UID of its <c>kube-system</c> namespace.
+    /// Null until the server has responded, and "" if Weir may not read that namespace.</summary>
     public string? Id => _id;
 
     /// <summary>The pods of at least one namespace are up to date.</summary>

@@ -31,8 +31,9 @@ internal sealed class EvictionSeries
 
     public bool Contains(Predicate<PodFacts> counts) => _evicted.Exists(counts);
 
-    /// <summary>Finds a series of successive evictions. Pods that a node under pressure evicts at once count as one
-    /// incident.</summary>
+    /// <summary>Finds a series of evictions in which each pod was created after the previous one was evicted. Pods that
+    /// a node under pressure evicts at once therefore count as one incident.</summary>
+    /// <param name="counts">Selects the evicted pods to consider.</param>
     /// <returns>Null unless the evictions are a crash loop.</returns>
     public Trouble? FindLoop(Predicate<PodFacts> counts, long now)
     {

@@ -9,15 +9,15 @@ namespace Weir.Node.HostChecks.Workloads;
 internal sealed record Trouble(
     ServiceCondition Condition, long Since, string Cause, PodFacts? Pod = null, ContainerFacts? Container = null)
 {
-    /// <summary>Every normal start passes through this state, so the list and the check show it only once its finding
-    /// is due.</summary>
+    /// <summary>Whether the trouble also occurs briefly in a normal start, such as a pod that is not ready yet. <c>weir
+    /// services</c> and its check show such a trouble only once it has lasted long enough to be a finding.</summary>
     public bool MayBeRoutine { get; init; }
 
     /// <summary>The node on which the trouble occurs; "" if there is none.</summary>
     public string Node { get; init; } = Pod?.Node ?? "";
 
-    /// <summary>Whether the trouble can become a finding. A single crash cannot by itself; if its pod stays down, that
-    /// is reported as a shortfall.</summary>
+    /// <summary>Whether the trouble can become a finding. A single crash cannot. If the crashed pod stays down, it is
+    /// reported as an unready pod instead.</summary>
     public bool IsOutage => Condition is not (ServiceCondition.Crashed or ServiceCondition.RecentlyCrashed);
 
     public static Trouble CreateShortfall(long since, string cause, PodFacts? pod = null) =>
@@ -112,8 +112,8 @@ internal static class PodTrouble
         }
 
         if (pod.IsReady || pod.Containers.Any(container => container.IsRunning)) return null;
-        // A mount that failed once before a slow image pull is no trouble, so only a warning well after the start
-        // counts.
+        // Count a warning only if it is recent, and came at least BrokenPodAfter after the pod began to wait.
+        // Otherwise, a mount that failed once would be blamed for a slow image pull.
         var lateAt = Math.Max(since + (long)HostCheckLimits.BrokenPodAfter.TotalMilliseconds, now - WarningAgeMsMax);
         var obstacle = warnings.Find(warning =>
             warning.BlocksStart && warning.About == pod.Key && warning.At >= lateAt);

@@ -110,7 +110,8 @@ internal sealed class WatchedCluster
 
     private static Coverage GetCoverage(List<ResourceWatch> watches)
     {
-        // Until the lists of owners have succeeded or failed, a pod could be assigned to the wrong workload.
+        // Treat the namespace as not up to date until the lists of its pods and their owners have succeeded or failed.
+        // Before that, a pod could be assigned to the wrong workload.
         if (watches.Exists(watch => watch is { IsListed: false, Fault: null, Kind: not Kinds.Event }))
             return Coverage.None;
         var coverage = Coverage.All;

@@ -50,7 +50,8 @@ internal sealed record Workload(
         && pod.Phase == PodPhase.Running && FindNode(pod.Node)?.IsReady != false
         && pod.Containers.All(container => container.IsRunning || container.IsReady);
 
-    /// <summary>Whether a live pod of a server is not working, and is neither a standby nor on a lost node.</summary>
+    /// <summary>Whether a live pod is not working, and so leaves its workload short of a replica. A pod that an
+    /// annotation allows to be unready does not count, nor does a DaemonSet's pod on a node that is down.</summary>
     public bool IsShort(PodFacts pod, long now) => !pod.IsWorking(now) && !IsOnLostNode(pod) && !IsStandby(pod);
 
     /// <summary>Returns since when a pod has been unready. For a DaemonSet's pod, the time restarts when its node
@@ -62,7 +63,9 @@ internal sealed record Workload(
     public bool IsOutdated(PodFacts pod)
     {
         if (Controller is null || Controller.Revision.Length == 0) return false;
-        // With the strategy Recreate, the revision changes only after the old pods are gone.
+        // All pods are outdated if the controller has not seen the latest change, or if a Deployment has no updated
+        // pod. Comparing revisions would miss that: with the strategy Recreate, the revision changes only after the old
+        // pods are gone.
         if (!Controller.IsObserved || (Key.Kind == Kinds.Deployment && Controller.Updated == 0)) return true;
         if (Key.Kind is Kinds.StatefulSet or Kinds.DaemonSet) return pod.Revision != Controller.Revision;
         var set = Children.Find(child => child.Key == pod.Owner);

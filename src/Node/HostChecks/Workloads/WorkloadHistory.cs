@@ -117,8 +117,9 @@ internal sealed class WorkloadHistory
         _lastFinding != check && _lastFinding != HostCheck.JobFailed
         && Math.Abs(now - _lastFindingAt) < HostCheckLimits.BrokenPodAfter.TotalMilliseconds;
 
-    /// <param name="pod">Null if the trouble is that of the rollout itself.</param>
-    /// <returns>The latest rollout, if the trouble began shortly after it, in one of its pods.</returns>
+    /// <param name="pod">The pod that has the trouble; null if no single pod has it.</param>
+    /// <returns>The latest rollout, if the trouble began shortly after it and, if a pod is given, that pod belongs to
+    /// the rollout. Null otherwise, and also if the workload had the same trouble before the rollout.</returns>
     public Deploy? FindRolloutBefore(Workload workload, PodFacts? pod, ServiceCondition trouble, long beganAt)
     {
         var rollout = _rollouts.LastOrDefault();
@@ -156,8 +157,8 @@ internal sealed class WorkloadHistory
 
         foreach (var (revision, set) in sets)
         {
-            // Discard the earlier rollouts at a rollback or a gap in the revisions. Its time is unknown, and an earlier
-            // rollout must not be mistaken for the latest.
+            // Discard the earlier rollouts at a rollback or a gap in the revisions. The time of the rollout at that
+            // point is unknown, and an earlier rollout must not be mistaken for the latest.
             if (set.IsReused || !sets.TryGetValue(revision - 1, out var former)) _rollouts.Clear();
             else if (former.Template.Hash != set.Template.Hash)
                 _rollouts.Add(set.Template.CreateDeploy(former.Template, workload.Key, set.CreatedAt));

@@ -73,7 +73,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
         // A Job that was created again under its name has not failed yet.
         var isReplaced = workload.Key.Kind == Kinds.Job && failed?.Uid != _controller?.Uid;
         if (failed is not null && !isReplaced) troubles.Insert(0, DescribeFailure(failed));
-        // Likewise, keep a finding about replaced runs open, because a new watcher has not seen those runs.
+        // Keep a finding about failing runs that the CronJob replaced open until a run succeeds, because a new watcher
+        // has not seen those runs.
         if (lacksSuccess && _controller?.ReplacesRuns == true) held.Add(HostCheck.WorkloadStuck);
         AddIfFound(troubles, workload.History.Replaced.Trouble);
         AddIfFound(troubles, FindStalledRun());
@@ -129,8 +130,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
             || _live.Exists(pod => !pod.IsReady && pod.Containers.Any(container => container.HasLooped(now)));
         if (IsOverdue && _controller!.IsObserved && !isInLoop)
         {
-            // Quote the first pod trouble as the reason, because the default deadline passes before an unschedulable
-            // pod is a finding of its own.
+            // Quote the first pod trouble as the reason. The default progress deadline passes before an unschedulable
+            // pod becomes a finding of its own, so this finding has to name the cause.
             var unready = _live.Where(pod => !pod.IsReady).MaxBy(pod => pod.CreatedAt);
             var reason = troubles.FirstOrDefault()?.Cause ?? _controller.Message;
             var cause = $"its rollout has passed its deadline (ProgressDeadlineExceeded): {reason}".TrimEnd(':', ' ');
@@ -177,7 +178,8 @@ internal sealed class WorkloadRules(Workload workload, long now)
             return new Trouble(ServiceCondition.NoneReady, unreadySince, $"its pods are {state}{Quote(pod)}", pod);
         }
 
-        // A pod that was already stuck while another was still ready keeps its earlier start time.
+        // Date the outage from the pod that has been unready the longest, even if another pod was still ready at that
+        // time.
         since = _live.Where(known => workload.IsShort(known, now)).Select(workload.GetUnreadySince).Append(since).Min();
         if (_live.TrueForAll(known => known.Phase == PodPhase.Pending)) return DescribeStall(pod, since);
         return new Trouble(ServiceCondition.Starting, since, $"no pod has become ready{Quote(pod)}", pod);
@@ -220,8 +222,9 @@ internal sealed class WorkloadRules(Workload workload, long now)
     private bool IsPast(Trouble trouble) => trouble.Pod?.EvictedAt > 0
         && (now - trouble.Pod.EvictedAt >= CrashLoop.RecentMs || workload.IsOutdated(trouble.Pod));
 
-    /// <summary>Describes a workload whose replicas are all available. For a custom controller, Weir cannot read the
-    /// status, such as an aborted canary, so it checks the newest ReplicaSet.</summary>
+    /// <summary>Describes a workload whose replicas are all available. Weir cannot read the status of a custom
+    /// controller such as Argo Rollouts. To notice an unfinished or aborted rollout, it checks whether the newest
+    /// ReplicaSet has all replicas.</summary>
     private Trouble DescribeAvailable()
     {
         var sets = _controller is null ? workload.Children.FindAll(child => child.Key.Kind == Kinds.ReplicaSet) : [];

@@ -14,7 +14,8 @@ namespace Weir.Node.Kubernetes.Api;
 internal sealed class KubernetesException(string message, HttpStatusCode status = 0, Exception? cause = null)
     : IOException(message, cause)
 {
-    /// <summary>The HTTP status, or 0 if there was no response.</summary>
+    /// <summary>The HTTP status of the error, or 0 if there is none, as after a timeout, a broken connection or an
+    /// invalid response.</summary>
     public HttpStatusCode Status => status;
 
     /// <summary>Whether the connection was established, but stayed silent or returned invalid data.</summary>
@@ -229,7 +230,8 @@ internal sealed class KubernetesApi(
         }
     }
 
-    /// <typeparam name="T">A struct: see <see cref="JsonText"/>.</typeparam>
+    /// <typeparam name="T">Must be a struct, because deserializing a class asynchronously enlarges the native build.
+    /// See <see cref="JsonText"/>.</typeparam>
     private async Task<T> ReadAsync<T>(
         string path, CancellationToken cancel, HttpMethod? method = null, JsonObject? sent = null)
         where T : struct
@@ -318,7 +320,8 @@ internal sealed class KubernetesApi(
     private static KubernetesException Unusable(string path, string reason) =>
         new($"{Asked(path)}: {reason}") { IsUnusable = true };
 
-    /// <summary>Returns the message of a Kubernetes <c>Status</c>, or the beginning of any other body.</summary>
+    /// <summary>Returns the message of a Kubernetes <c>Status</c>, a placeholder for an HTML page, or the beginning of
+    /// any other body.</summary>
     private static string ReasonOf(string body)
     {
         const int CharactersMax = 300;

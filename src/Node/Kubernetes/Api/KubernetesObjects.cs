@@ -138,7 +138,7 @@ internal sealed record EndpointSubset(
 
 internal sealed record EndpointAddress(string Ip, string? Hostname, string? NodeName, ObjectReference? TargetRef);
 
-/// <param name="AppProtocol">Only set in an EndpointSlice.</param>
+/// <param name="AppProtocol">Weir uses it only for the ports of an EndpointSlice.</param>
 internal sealed record EndpointPort(string? Name, int? Port, string? Protocol, string? AppProtocol);
 
 internal sealed record ObjectReference(string? Kind, string? Namespace, string? Name);

@@ -58,8 +58,8 @@ internal abstract class ListWatch<T>(KubernetesApi api, string path, string quer
             catch (KubernetesException fault)
             {
                 if (fault.NeedsList) version = "";
-                // Load balancers routinely cut long connections, so report a failure only if the next attempt fails
-                // too.
+                // Load balancers routinely cut long connections. So if a watch that can resume was open for longer than
+                // SettleTime, report a fault only when the next attempt fails too.
                 if (!fault.NeedsList && openedAt is { } at && time.GetElapsedTime(at) > SettleTime) failures = 0;
                 else Say(fault.ToFault(api.Host));
                 await Task.Delay(Retries.Delay(++failures, Random.Shared), time, cancel);

@@ -52,9 +52,9 @@ internal sealed class LogSilence(TimeProvider time)
         }
     }
 
-    /// <summary>Suspends the timeout while the reader waits for its pipeline, even if a read is pending. The reader
-    /// could not reconnect in that time, and the last lines of a deleted pod arrive only over this
-    /// connection.</summary>
+    /// <summary>Suspends the timeout while the reader waits for its pipeline to accept lines, even if a read is
+    /// pending. The reader could not reconnect in that time. If the pod were deleted meanwhile, ending this connection
+    /// would lose its last lines.</summary>
     public void NoteSending(bool isSending)
     {
         lock (_gate)

@@ -18,7 +18,8 @@ public sealed record ExtractOptions : IValidated
     [Argument("metadata")]
     public IReadOnlyList<string> Metadata { get; init; } = Defaults;
 
-    /// <summary>Accepted for compatibility: the name of a deployment is known without its replica sets.</summary>
+    /// <summary>Accepted for compatibility, and has no effect. Weir always derives a Deployment's name from the name of
+    /// the pod's ReplicaSet.</summary>
     [Argument("deployment_name_from_replicaset")]
     public bool DeploymentFromReplicaSet { get; init; } = true;
 

@@ -11,7 +11,7 @@ public enum KubernetesAuthentication : byte
     /// <summary>With the service account of the pod that Weir runs in.</summary>
     [Spelling("serviceAccount")] ServiceAccount,
 
-    /// <summary>As <c>kubectl</c> does.</summary>
+    /// <summary>With the kubeconfig file that <c>KUBECONFIG</c> names, or else <c>~/.kube/config</c>.</summary>
     [Spelling("kubeConfig")] KubeConfig,
     None,
     Tls,
@@ -42,7 +42,8 @@ public sealed record KubernetesAttributesOptions : IValidated
     [Range(Min = "0s", Max = "1h"), Clamped]
     public TimeSpan MetadataTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Accepted for compatibility: Weir watches the cluster for changes.</summary>
+    /// <summary>Accepted for compatibility, and has no effect. Weir watches the cluster for changes instead of
+    /// resyncing periodically.</summary>
     [Argument("watch_sync_period")]
     public TimeSpan SyncPeriod { get; init; } = TimeSpan.FromMinutes(5);
 

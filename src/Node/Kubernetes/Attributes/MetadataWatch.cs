@@ -8,7 +8,7 @@ namespace Weir.Node.Kubernetes.Attributes;
 /// <summary>Watches the pods of a cluster, and the other objects that <c>extract</c> needs.</summary>
 internal sealed class MetadataWatch
 {
-    /// <summary>The annotation with which a pod opts out.</summary>
+    /// <summary>If a pod sets this annotation to "true", its metadata is not added to telemetry.</summary>
     private const string IgnoreAnnotation = "opentelemetry.io/k8s-processor/ignore";
 
     private readonly KubernetesAttributesOptions _options;

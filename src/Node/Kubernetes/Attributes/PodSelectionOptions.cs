@@ -101,7 +101,8 @@ public enum PodSourceKind : byte
 /// <summary><c>source</c> specifies a value that must match between a resource and its pod.</summary>
 public sealed record PodSourceOptions : IValidated
 {
-    /// <summary><c>connection</c> is the address that the request came from.</summary>
+    /// <summary>Where the value comes from. <c>resource_attribute</c> is the attribute given by <c>name</c>, and
+    /// <c>connection</c> is the address that the request came from.</summary>
     [Argument("from", Required = true)]
     public PodSourceKind From { get; init; }
 

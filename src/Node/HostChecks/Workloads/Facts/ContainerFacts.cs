@@ -17,7 +17,8 @@ internal sealed record ContainerExit(int Code, string Reason, long At, bool IsCr
 
     public long RunMs => At - StartedAt;
 
-    /// <summary>Whether this was the run of a worker that became ready and completed normally.</summary>
+    /// <summary>Whether the run became ready and then exited with 0 without counting as a crash, as does a queue worker
+    /// that exits after a batch of work.</summary>
     public bool HasWorked => Code == 0 && Reason == "Completed" && !IsCrash && WasReady;
 
     public bool IsOutOfMemory => Reason == "OOMKilled";
@@ -145,7 +146,8 @@ internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning,
 
     public bool IsLooping(long now)
     {
-        // The kubelet also backs off from a worker that keeps finishing.
+        // CrashLoopBackOff is no crash loop if the last exit was normal. The kubelet also delays the restarts of a
+        // container that keeps finishing its work.
         if (IsBackingOff) return LastExit?.IsCrash != false;
         if (Crashes.Count == 0) return false;
         var recent = CrashLoop.Count(Crashes.Select(crash => crash.At), now);

@@ -148,8 +148,8 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
         };
     }
 
-    /// <summary>Returns the time of a condition, or the object's creation time, because a condition's time is
-    /// optional.</summary>
+    /// <summary>Returns the time of a condition's last transition, or 0 if the condition is missing. That time is
+    /// optional, so it defaults to the object's creation time.</summary>
     private long ReadTimeOf(JsonElement condition)
     {
         if (!condition.IsObject()) return 0;

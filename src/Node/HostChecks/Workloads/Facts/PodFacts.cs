@@ -78,8 +78,8 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
     public long LastExitAt => Containers.Max(container => container.LastExit?.At) ?? 0;
 
-    /// <summary>Since when a pod that is not working has been unready. A worker's pause between two runs does not
-    /// count.</summary>
+    /// <summary>Since when a pod that is not working has been unready. If an unready container completed its previous
+    /// run normally, the time counts from its restart, so that the pause between the runs is left out.</summary>
     public long UnreadySince => Containers
         .Where(container => !container.IsReady && container.LastExit?.HasWorked == true)
         .Select(container => container.StartedAt).Append(IsReady ? ReadinessSince : Unready.Since).Max();
@@ -112,7 +112,8 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
             InitializedAt = status.FindCondition("Initialized", isTrue: true).ReadTransition(),
             IsReady = ready.IsObject(),
             ReadinessSince = FindFirst(changedAt, startedAt, createdAt),
-            // A later transition to "not ready" shows a new watcher that the pod has been ready.
+            // A watcher that sees an unready pod for the first time infers that it has been ready if its readiness
+            // changed well after its start.
             WasReady = ready.IsObject() || before?.WasReady == true
                 || (startedAt > 0 && changedAt - startedAt > FirstStatusMsMax),
             UnschedulableSince = isUnschedulable ? FindFirst(unscheduled.ReadTransition(), createdAt) : 0,
@@ -135,7 +136,8 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
         };
     }
 
-    /// <summary>Whether the pod is unready only because a worker has finished, and waits for its next start.</summary>
+    /// <summary>Whether the pod is unready only because containers have completed their work normally, and wait for the
+    /// kubelet to restart them. This is tolerated for 15 minutes after the last exit.</summary>
     public bool IsResting(long now) => Containers.Any(container => !container.IsReady)
         && Containers.All(container => container.IsReady
             || (container.AwaitsRestart && container.LastExit?.HasWorked == true))
@@ -192,8 +194,9 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
         foreach (var status in main)
         {
-            // In a pod with several containers, assume that one without a readiness probe was ready. The pod is unready
-            // whenever any of them is between runs.
+            // In a pod with several containers that has been ready, assume that each run of a container without a
+            // readiness probe was ready. The pod's own readiness cannot show that, because the pod is unready whenever
+            // any container is between runs.
             var isTakenAsReady = WasReady && main.Count > 1 && !json.Find("spec").ListItems("containers").Exists(spec =>
                 spec.ReadText("name") == status.ReadText("name") && spec.Find("readinessProbe").IsObject());
             var own = isTakenAsReady ? place with { ReadyUntil = long.MaxValue } : place;

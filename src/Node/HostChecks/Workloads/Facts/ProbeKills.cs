@@ -56,23 +56,25 @@ internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
         var slow = suspects.Find(failure => IsJustBefore(failure, exit, PromptMsMax + Math.Min(graceMs, GraceMsMax)));
         if (slow is not null) return slow.Message;
 
-        // An event has only its first and last time, so a probe that fails in every run is assumed to explain the exits
-        // in between.
+        // Kubernetes merges repeated failures into one event, which has only their first and last time. If the probe
+        // has failed at least six times, and twice for each restart, assume that it caused the exits between those
+        // times.
         if (count < 2L * Math.Max(restarts, FailureThreshold)) return null;
         var lagMs = _isThrottled ? ThrottledAgeMsMax : 0;
         return suspects.Find(failure => failure.FirstAt <= exit.At && exit.At <= failure.At + lagMs)?.Message;
     }
 
-    /// <summary>Attributes an exit to the previous run's probe if both runs lasted about equally long. A probe that
-    /// keeps failing behaves so even when its events are dropped.</summary>
+    /// <summary>While the kubelet drops events, attributes an exit to the probe that ended the previous run, if both
+    /// runs lasted about equally long. A probe that keeps failing ends every run after about the same time.</summary>
     private string? FindRepeatedProbe(ContainerExit exit, ContainerExit? previous)
     {
         if (!_isThrottled || previous is null || previous.FailedProbe.Length == 0) return null;
         return Math.Abs(exit.RunMs - previous.RunMs) <= 2 * PromptMsMax ? previous.FailedProbe : null;
     }
 
-    /// <summary>Whether a probe failed just before an exit. Both times are truncated to seconds, and the event is
-    /// recorded concurrently with the kill.</summary>
+    /// <summary>Whether a probe failed just before an exit. A liveness failure may be stamped up to a second after the
+    /// exit, because both times are truncated to seconds, and the event is recorded concurrently with the
+    /// kill.</summary>
     private static bool IsJustBefore(WarningFacts failure, ContainerExit exit, long withinMs) =>
         failure.At >= Math.Max(exit.StartedAt, exit.At - withinMs)
         && failure.At <= exit.At + (failure.Probe == ProbeKind.Liveness ? TimeSpan.MillisecondsPerSecond : 0);

@@ -2,8 +2,8 @@ using Weir.Node.HostChecks.Model;
 
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
-/// <summary>Tracks since when a pod has been unready for most of the time. A recovery of less than a minute does not
-/// restart the clock. Times are milliseconds since the epoch.</summary>
+/// <summary>Tracks since when a pod has been unready for most of the time. A ready period does not restart the clock if
+/// it is shorter than both a minute and <see cref="LeadMs"/>. Times are milliseconds since the epoch.</summary>
 /// <param name="Since">When the unready period began; 0 if the clock is not running.</param>
 /// <param name="LeadMs">How much longer the pod has been unready than ready, at its last transition.</param>
 internal readonly record struct UnreadyClock(long Since, long LeadMs)
@@ -29,7 +29,8 @@ internal readonly record struct UnreadyClock(long Since, long LeadMs)
         if (before.IsReady == pod.IsReady) return elapsedMs == 0 ? clock : restarted;
         if (pod.IsReady)
         {
-            // An ordinary start is no outage, however soon a probe fails after it.
+            // The time that a new pod takes to become ready does not count as unready time, even if a probe fails soon
+            // afterwards. It counts only if the start took 15 minutes or more.
             var wasDown = before.WasReady || ServiceJudge.IsLasting(before.ReadinessSince, pod.ReadinessSince);
             return wasDown ? clock with { LeadMs = Math.Min(clock.LeadMs + elapsedMs, LeadMsMax) } : restarted;
         }
