@@ -9,7 +9,7 @@ using Weir.Routing.Configuration.Syntax;
 namespace Weir.Node.Kubernetes.Events;
 
 /// <summary>A Kubernetes Event, which records something that happened to an object.</summary>
-/// <param name="ReportingComponent">The controller that reports it.</param>
+/// <param name="ReportingComponent">The controller that reported the event.</param>
 internal sealed record ClusterEvent(
     EventMetadata? Metadata, EventObject? InvolvedObject, string? Action, string? ReportingInstance,
     string? ReportingComponent, EventReporter? Source, string? Reason, string? Type, int Count, string? Message,

@@ -10,7 +10,7 @@ public enum EventFormat : byte
     /// <summary>Pairs like <c>reason=BackOff</c>.</summary>
     Logfmt,
 
-    /// <summary>An object with the same fields.</summary>
+    /// <summary>A JSON object with the same fields as the logfmt format.</summary>
     Json,
 }
 
@@ -64,8 +64,8 @@ public sealed record EventSourceOptions : IClusteredOptions, IValidated
 /// cluster.</summary>
 public sealed record WorkloadOptions : IValidated
 {
-    /// <summary>The DaemonSet that collects pod logs, as <c>NAMESPACE/NAME</c>. If it is set, a ready node without a
-    /// working pod of it is a problem.</summary>
+    /// <summary>The DaemonSet that collects pod logs, as <c>NAMESPACE/NAME</c>. If this is set, Weir reports a problem
+    /// for each ready Kubernetes node on which the DaemonSet should have a working pod but has none.</summary>
     [Argument("agents")]
     public string Agents { get; init; } = "";
 

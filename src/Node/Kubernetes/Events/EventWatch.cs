@@ -171,7 +171,8 @@ internal sealed class EventWatch(
             }
 
             batch.Checkpoint = positions.Begin(new SourcePosition(_source, events[^1].Version, ""));
-            // Report the latest time so far, because event times are not in order.
+            // Event times are not in order, so give the backlog the latest time seen so far instead of this event's
+            // time.
             Backlog.NoteSending(_latest = Math.Max(_latest, events[0].Time));
             var filled = batch;
             batch = null;

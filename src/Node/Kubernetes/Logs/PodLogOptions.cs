@@ -8,8 +8,8 @@ namespace Weir.Node.Kubernetes.Logs;
 [Component("loki.source.kubernetes")]
 public sealed record PodLogOptions : IClusteredOptions
 {
-    /// <summary>Containers from <c>discovery.kubernetes</c> with the role pod. Targets without a namespace, pod,
-    /// container and UID are ignored.</summary>
+    /// <summary>Containers from <c>discovery.kubernetes</c> with the role pod. A target is ignored if it lacks the
+    /// namespace, the pod name, the container name or the pod UID.</summary>
     [Argument("targets", Required = true)]
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
 

@@ -42,8 +42,8 @@ internal sealed record PodLogsObject : KubernetesObject
     }
 }
 
-/// <param name="PipelineStages">Processing stages, which other versions of the resource have in
-/// <c>pipeline</c>.</param>
+/// <param name="PipelineStages">Processing stages. Other versions of the resource put them in <c>pipeline</c>. Weir
+/// supports neither field, and ignores a <c>PodLogs</c> object that has stages.</param>
 internal sealed record PodLogsSpec(
     LabelSelector? Selector, LabelSelector? NamespaceSelector, IReadOnlyList<PodLogsRule>? Relabelings,
     JsonElement? Pipeline, IReadOnlyList<JsonElement>? PipelineStages)

@@ -5,10 +5,12 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Kubernetes.Logs;
 
-/// <summary>Reads the runs of one container in order. After a restart, it finishes the previous run first, and reports
-/// the runs and rotated files that the kubelet no longer has. Only its tail's loop may use it.</summary>
-/// <remarks>The pod's status shows a restart, but can lag behind the kubelet. So if a log lacks the last line that was
-/// read, it is not read until the previous run has been checked.</remarks>
+/// <summary>Reads the logs of one container's runs in order. A run lasts from a start of the container to its exit.
+/// After a restart, this class finishes the previous run's log first, and reports the runs and rotated files that the
+/// kubelet no longer has. Only the loop of the container's <see cref="PodTail"/> may use it.</summary>
+/// <remarks>The pod's status shows a restart, but can lag behind the kubelet. So if the current log lacks the last line
+/// that Weir read, the container may have restarted unnoticed, and the previous run's log is checked before reading
+/// continues.</remarks>
 internal sealed class PodRuns(PodContext context, ContainerProgress progress, LogOutput output)
 {
     public static readonly LogTraits Traits = new(LogServer.Kubelet, IsTerminal: true) { Rotates = true };
@@ -24,8 +26,9 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
     private long _explainedUntil;
     private int _previousFailures;
 
-    /// <summary>The position at which this node may have taken the container over from another node, or 0. A gap that
-    /// starts there is no evidence of a loss.</summary>
+    /// <summary>The timestamp of the log position at which this node may have taken the container over from another
+    /// Weir node, in Unix nanoseconds, or 0. The other node may have read the lines that follow, so a gap that starts
+    /// at or before this time is no evidence of a loss.</summary>
     public long HandedOverAt { get; init; }
 
     /// <inheritdoc cref="LogReader.Error"/>
@@ -36,7 +39,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
     /// <summary>Whether the last line that was read belongs to the run that is being read.</summary>
     private bool IsInRun => _lines.Place.Latest > (_lines.Place.Run?.After ?? 0);
 
-    /// <summary>Reads one connection to the latest run.</summary>
+    /// <summary>Reads the log of the container's latest run over one connection. If the container has restarted, first
+    /// reads the rest of the previous run's log.</summary>
     /// <param name="status">The container's status just before the read, or null if it is unknown.</param>
     /// <exception cref="IOException">A log cannot be read now.</exception>
     public async Task<ReadOutcome> ReadAsync(ContainerStatus? status, CancellationToken cancel)
@@ -138,8 +142,9 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         return true;
     }, cancel);
 
-    /// <summary>Sends a request for the previous run. Returns false after repeated failures, so that they do not block
-    /// the current run.</summary>
+    /// <summary>Runs a request for the log of the container's previous run, and returns its result. A failure is
+    /// rethrown so that the tail retries. After <see cref="PreviousFailuresMax"/> failures in a row, returns false
+    /// instead, so that an unreadable previous log does not block the current one.</summary>
     private async Task<bool> TryAsync(Func<Task<bool>> askPreviousAsync, CancellationToken cancel)
     {
         try

@@ -91,7 +91,8 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         return new Tail(actor, target.Name, left, running);
     }
 
-    /// <param name="left">Completes when the container is no target any more.</param>
+    /// <param name="left">Completes when the container is no longer a target, or is no longer assigned to this Weir
+    /// node.</param>
     private async Task RunAsync(PodTail actor, Task left, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);

@@ -67,11 +67,11 @@ internal sealed class ClusterObjects
     /// <summary>Why watches are failing. Empty if all of them work.</summary>
     public IReadOnlyList<Fault> Faults => _watches.ListFaults();
 
-    /// <summary>Whether all watches that span the cluster are listed. The targets of every namespace need them.
-    /// </summary>
+    /// <summary>Whether every cluster-wide watch, such as that of the nodes, has listed its objects. Until then, the
+    /// targets of no namespace can be created.</summary>
     public bool IsClusterListed => _watches.TrueForAll(watch => watch.IsListed || _namespaceOf.ContainsKey(watch));
 
-    /// <summary>Finds the namespaces of which a resource has not been listed yet.</summary>
+    /// <summary>Returns the namespaces in which at least one watch has not listed its objects yet.</summary>
     public HashSet<string> FindUnlisted() =>
         [.. _namespaceOf.Where(watch => !watch.Key.IsListed).Select(watch => watch.Value)];
 

@@ -3,8 +3,9 @@ using Weir.Node.Sources.Files.Reading;
 
 namespace Weir.Node.Kubernetes.Targets;
 
-/// <summary>Opens the logs of pods that are not targets yet, as soon as they appear. After a forced deletion, the
-/// kubelet removes a log within one to three seconds, which can be before a source has got its target.</summary>
+/// <summary>Opens the log files of pods that are not targets yet, as soon as the files appear, so that they stay
+/// readable if they are deleted. After a forced deletion of a pod, the kubelet removes its logs within one to three
+/// seconds, which can be before a file source has received the pod as a target.</summary>
 /// <param name="changed">Called from any thread when a name appears in a watched folder.</param>
 internal sealed class EarlyPodLogs(LogFileSystem files, FileWatches? watches, Action changed, TimeProvider time)
     : IDisposable

@@ -45,7 +45,8 @@ internal sealed class KubernetesTargets(
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(KubernetesTargetsOptions options, CancellationToken cancel)
     {
-        // Export no targets until the first list, so that dependent components can be evaluated at once.
+        // Export an empty target list until the API has listed the objects, so that dependent components can be
+        // evaluated at once.
         if (_exported is null) Publish(DiscoveredTargets.None);
         // Start a new pod list, so that pods which new selectors exclude do not count as deleted.
         _pods = options.Role == KubernetesRole.Pod ? new PodList(Time) : null;

@@ -41,8 +41,8 @@ public sealed record KubernetesTargetsOptions : IValidated
     [Block("attach_metadata")]
     public AttachMetadataOptions AttachMetadata { get; init; } = new();
 
-    /// <summary>Makes every pod that has logs on this node a target, even if it has no address or was deleted. Only in
-    /// Weir.</summary>
+    /// <summary>Makes pods that have logs on this node targets, even if they have no IP address or were deleted. A pod
+    /// that was deleted before Weir saw it also needs <c>read_unknown</c>. Only in Weir.</summary>
     [Block("pod_logs")]
     public PodLogFolderOptions? PodLogs { get; init; }
 
@@ -79,8 +79,9 @@ public sealed record KubernetesTargetsOptions : IValidated
     private static string Word(KubernetesRole role) => role.ToString().ToLowerInvariant();
 }
 
-/// <summary><c>pod_logs</c> compares the pods of the API with the kubelet's log folders. Use it only for targets whose
-/// log files are read, because some of them have no address.</summary>
+/// <summary><c>pod_logs</c> compares the pods that the Kubernetes API lists with the kubelet's log folders, and adds
+/// targets for pods that have no IP address or were deleted. Use it only to discover log files, because the added
+/// targets may have no address to scrape.</summary>
 public sealed record PodLogFolderOptions
 {
     /// <summary>The folder in which the kubelet keeps the logs of pods.</summary>
@@ -88,11 +89,13 @@ public sealed record PodLogFolderOptions
     public string Directory { get; init; } = "/var/log/pods";
 
     /// <summary>Whether a pod that was deleted before Weir saw it becomes a target. Its labels and annotations are
-    /// unknown, so set this only if no rule chooses pods by them. Otherwise Weir reports the gap.</summary>
+    /// unknown, so set this only if no relabel rule selects pods by them. If false, Weir does not read such a pod's
+    /// logs, and reports them as a gap.</summary>
     [Argument("read_unknown")]
     public bool ReadUnknown { get; init; }
 
-    /// <summary>Namespaces whose unknown pods are neither read nor reported.</summary>
+    /// <summary>Namespaces in which Weir ignores pods that were deleted before it saw them. Their logs are neither read
+    /// nor reported as a gap.</summary>
     [Argument("exclude_namespaces")]
     public IReadOnlyList<string> ExcludeNamespaces { get; init; } = [];
 }

@@ -4,7 +4,8 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Kubernetes.Targets;
 
-/// <summary>Labels of one target, as Prometheus names them. Empty values are left out.</summary>
+/// <summary>The labels of one target, with the names that Prometheus gives them. The <c>Set</c> methods leave out empty
+/// values, but an object's own labels and annotations are added even if they are empty.</summary>
 internal sealed class MetaLabels
 {
     private const string Prefix = "__meta_kubernetes_";

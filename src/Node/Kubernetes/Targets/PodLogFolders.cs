@@ -52,7 +52,8 @@ internal sealed class PodLogFolders(
         }
 
         var undecided = _folders.Values.Where(folder => IsUndecided(folder, isCurrent)).ToList();
-        // While the API is unreachable, an unknown pod may stay undecided indefinitely, so its logs are not kept open.
+        // While the API is unreachable, there is no telling whether a pod that it never listed will become a target.
+        // That may last indefinitely, so the log files of such a pod are not kept open.
         var awaited = undecided.Where(folder => folder.Pod is not null || isCurrent);
         early.Follow(options.Directory, [.. awaited.Select(folder => folder.Logs)]);
         // Keep reviewing while logs are held open, because a deleted folder stays in the listing until they are
@@ -96,8 +97,8 @@ internal sealed class PodLogFolders(
         foreach (var path in paths.Where(path => !_folders.ContainsKey(path)))
         {
             if (PodFolder.Parse(path) is not { } logs) continue;
-            // Do not wait for the pods of the first scan: the API is listed after Weir starts, so it has all that are
-            // alive.
+            // A folder that the first scan finds needs no time for its pod to appear in the API. The pods are listed
+            // after Weir starts, so the list already includes that pod if it still exists.
             var wait = _hasScanned ? Period : TimeSpan.Zero;
             _folders[path] = new Folder(logs, time.GetTimestamp(), logs.IsStatic ? StartDelayMax : wait);
         }
@@ -109,7 +110,8 @@ internal sealed class PodLogFolders(
     {
         if (folder.Targets is not null) return folder.Targets;
         if (options.ExcludeNamespaces.Contains(folder.Logs.Namespace)) return [];
-        // Only files without a position matter here. A source finishes the others with the labels that they had.
+        // Only log files without a stored position need a target. A source that has begun to read a file finishes it
+        // with the labels that the file had.
         var unread = folder.Logs.ListUnread(files, positions);
         if (unread.Count > 0) folder.Unread = unread;
         if (folder.Unread.Count == 0 || !isCurrent || time.GetElapsedTime(folder.FoundAt) < folder.Wait) return [];
@@ -130,7 +132,8 @@ internal sealed class PodLogFolders(
         gaps.Add($"pod {folder.Logs.Namespace}/{pod}", folder.Unread.Min(log => log.CreatedAt), time.GetUtcNow());
     }
 
-    /// <param name="Wait">If the API has not listed its pod after this time, the pod is gone.</param>
+    /// <param name="Wait">How long after <paramref name="FoundAt"/> the API may take to list the folder's pod. After
+    /// that, an unlisted pod counts as deleted.</param>
     private sealed record Folder(PodFolder Logs, long FoundAt, TimeSpan Wait)
     {
         /// <summary>The pod as the API last listed it, or null if it was never listed.</summary>

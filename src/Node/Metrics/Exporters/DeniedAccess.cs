@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary>Creates the faults whose remedy depends on how Weir is run.</summary>
+/// <summary>Creates the faults for processes and files that an exporter is not permitted to read. Their remedy depends
+/// on how Weir is installed.</summary>
 internal static class DeniedAccess
 {
     public static Fault ToProcesses(string group = "") =>

@@ -6,7 +6,6 @@ namespace Weir.Node.Metrics.Exporters;
 internal interface IMetricsExporter
 {
     /// <summary>Writes the current values of all metric families, each family once.</summary>
-    /// <remarks>Calls never overlap. Values that cannot be read are omitted and counted in the exporter's own metrics,
-    /// and never fail the scrape.</remarks>
+    /// <remarks>Calls never overlap. Values that cannot be read are omitted, and do not fail the scrape.</remarks>
     ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel);
 }

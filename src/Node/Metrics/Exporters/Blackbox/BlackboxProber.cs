@@ -20,7 +20,8 @@ public sealed record ProbeStatus(string Target, string Module, string? Problem, 
     /// is set.</summary>
     internal DateTimeOffset FailingSince { get; init; }
 
-    /// <summary>The longest observed time between two probes, or zero after the first probe.</summary>
+    /// <summary>The longest observed time between two consecutive probes. Zero if the target has been probed only
+    /// once.</summary>
     internal TimeSpan Interval { get; init; }
 
     /// <inheritdoc cref="Probe.ExpiresAt"/>

@@ -117,8 +117,9 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         request.Headers.Authorization = Credentials.Basic(user.UserName, user.Password);
     }
 
-    /// <summary>Whether a redirect stays within the target's domain, as one to another port or to <c>www</c> does. A
-    /// probe of an IP address names its domain in the <c>Host</c> header.</summary>
+    /// <summary>Whether a redirected request goes to the target's host or one of its subdomains, on any port. For
+    /// example, <c>www.example.com</c> is in the domain of <c>example.com</c>. The name in the <c>Host</c> header also
+    /// counts as the target's host, because a probe of an IP address names its site there.</summary>
     private static bool IsInDomainOf(Uri target, HttpRequestMessage request)
     {
         return IsIn(target.IdnHost) || (request.Headers.Host is { } site && IsIn(site.Split(':')[0]));

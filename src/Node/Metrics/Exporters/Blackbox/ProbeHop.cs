@@ -2,7 +2,8 @@ using System.Net;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
-/// <summary>One request of an HTTP probe. Redirects change it by the rules of Go's client.</summary>
+/// <summary>One request of an HTTP probe: the first request, or one that follows a redirect. A redirect changes the
+/// method and the body as it does in Go's HTTP client.</summary>
 internal sealed record ProbeHop(Uri Url, HttpMethod Method, ReadOnlyMemory<byte> Body)
 {
     /// <summary>Whether the <c>Host</c> header that the module configures is sent. False after a redirect to an

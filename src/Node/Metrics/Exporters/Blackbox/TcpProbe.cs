@@ -69,7 +69,8 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
         return "";
     }
 
-    /// <summary>Reads a line byte by byte, because the bytes after it may belong to TLS.</summary>
+    /// <summary>Reads a line byte by byte, without buffering, because the bytes after the line may belong to a TLS
+    /// handshake (<c>starttls</c>).</summary>
     /// <returns>Null at the end of the stream, or if the line is too long.</returns>
     private static async ValueTask<string?> ReadLineAsync(Stream stream, CancellationToken cancel)
     {

@@ -102,8 +102,9 @@ internal sealed record DeviceTraffic(string Device)
     public long Writes { get; set; }
 }
 
-/// <param name="Waiting">Seconds in which at least one task waited.</param>
-/// <param name="Stalled">Seconds in which all tasks waited.</param>
+/// <summary>A cgroup's pressure stall information (PSI) for one resource, such as the CPU.</summary>
+/// <param name="Waiting">Total seconds in which at least one task waited for the resource.</param>
+/// <param name="Stalled">Total seconds in which all tasks that were not idle waited for the resource.</param>
 internal sealed record Pressure(double Waiting, double Stalled);
 
 /// <summary>The resource limits of a cgroup. 0 means no limit.</summary>

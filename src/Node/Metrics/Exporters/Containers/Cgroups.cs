@@ -57,7 +57,7 @@ internal abstract class Cgroups
         return Math.Max(new DateTimeOffset(made).ToUnixTimeSeconds(), 0); // .NET returns 1601 for a missing folder
     }
 
-    /// <summary>The folder with the files of the cgroup itself.</summary>
+    /// <summary>Returns the folder that holds a cgroup's <c>cgroup.procs</c> file.</summary>
     protected abstract string FolderOf(string path);
 
     protected static void AddPaths(string root, SortedSet<string> paths)
@@ -78,6 +78,8 @@ internal abstract class Cgroups
     protected ReadOnlySpan<byte> ReadText(KernelFolder folder, ReadOnlySpan<byte> file) =>
         folder.TryRead(file, ref _text, out var text) ? text : default;
 
+    /// <summary>Returns the number that follows a key in a file such as <c>memory.stat</c>, or 0 if the key is
+    /// missing.</summary>
     /// <param name="key">The key, including its trailing space.</param>
     protected static long Find(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key) =>
         KernelFields.TryFind(text, key, out var number) ? number : 0;

@@ -20,7 +20,7 @@ internal sealed class ContainerExporterComponent : ExporterComponent<ContainerEx
     protected override IMetricsExporter Create(ContainerExporterOptions options)
     {
         _options = options;
-        Open().Dispose(); // connect once, so that an unreadable certificate fails the configuration load
+        Open().Dispose(); // create the client once, so that an unreadable certificate fails the configuration load
         if (options.Unused.ToList() is { Count: > 0 } unused)
             Log.Write(LogSeverity.Warn, Id, $"these settings have no effect: {string.Join(", ", unused)}");
         return new ContainerExporter(options, HostFolders.Find(), Open, _sizes, Time, faults => Host.Report(faults));

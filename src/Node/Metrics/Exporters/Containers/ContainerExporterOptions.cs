@@ -31,15 +31,18 @@ public sealed record ContainerExporterOptions : IValidated
     [Argument("enabled_metrics")]
     public IReadOnlyList<string> EnabledMetrics { get; init; } = [];
 
-    /// <summary>Kinds of metrics to disable. If not set, cAdvisor's defaults apply.</summary>
+    /// <summary>Kinds of metrics to disable. If not set, <c>tcp</c>, <c>udp</c> and <c>process</c> are disabled, as in
+    /// cAdvisor. Ignored if <c>enabled_metrics</c> is not empty.</summary>
     [Argument("disabled_metrics")]
     public IReadOnlyList<string>? DisabledMetrics { get; init; }
 
-    /// <summary>Excludes cgroups that are not containers, except the root.</summary>
+    /// <summary>Excludes cgroups that are not containers, except the root and those in
+    /// <c>raw_cgroup_prefix_allowlist</c>.</summary>
     [Argument("docker_only")]
     public bool DockerOnly { get; init; }
 
-    /// <summary>Path prefixes of the non-container cgroups to expose. If empty, all are exposed.</summary>
+    /// <summary>Path prefixes of the non-container cgroups to expose. If empty, all are exposed unless
+    /// <c>docker_only</c> is set. The cgroups of systemd's mount units are never exposed.</summary>
     [Argument("raw_cgroup_prefix_allowlist")]
     public IReadOnlyList<string> AllowedCgroups { get; init; } = [];
 

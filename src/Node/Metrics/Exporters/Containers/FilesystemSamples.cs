@@ -69,7 +69,8 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
     /// <param name="folder">The engine's data folder, which holds all containers.</param>
     public void AddLayer(SampleLabels labels, string folder, long bytes)
     {
-        // The deepest mount holds the folder. Of several on the same point, the last one hides the others.
+        // The folder is on the mount with the longest matching mount point. If several mounts have the same mount
+        // point, the last one hides the others.
         var holders = _mounts.Where(mount => Contains(mount.Point, folder)).OrderBy(mount => mount.Point.Length);
         var device = holders.LastOrDefault()?.Device;
         if (device is null) return;

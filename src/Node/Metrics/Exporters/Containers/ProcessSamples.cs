@@ -26,7 +26,7 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
     public bool IsDenied { get; set; }
 
     /// <summary>Writes the statistics of a process's network namespace.</summary>
-    /// <param name="id">The PID of the container's main process.</param>
+    /// <param name="id">The PID of the container's main process, or 1 for the host.</param>
     public void AddNetwork(SampleLabels labels, int id)
     {
         if (!KernelFolder.TryOpen($"{proc}/{id}", out var process)) return;

@@ -28,7 +28,8 @@ public sealed record ProcessExporterOptions
     [Argument("track_threads")]
     public bool TrackThreads { get; init; } = true;
 
-    /// <summary>Adds the proportional share of memory. It reads the memory map of each process.</summary>
+    /// <summary>Adds the proportional set size (PSS), in which shared memory is divided among the processes that use
+    /// it. This requires reading the memory map of each process.</summary>
     [Argument("gather_smaps")]
     public bool GatherSmaps { get; init; } = true;
 
@@ -37,7 +38,8 @@ public sealed record ProcessExporterOptions
     [Argument("recheck_on_scrape")]
     public bool RecheckOnScrape { get; init; }
 
-    /// <summary>Removes groups without a process. Otherwise they are reported with zero values.</summary>
+    /// <summary>Removes groups without a process. Otherwise they are still reported, with gauges of zero and counters
+    /// that keep their last values.</summary>
     [Argument("remove_empty_groups")]
     public bool RemoveEmptyGroups { get; init; }
 }
@@ -59,8 +61,8 @@ public sealed record ProcessMatcherOptions : IValidated
     [Argument("exe")]
     public IReadOnlyList<string>? Exe { get; init; }
 
-    /// <summary>Regular expressions that all have to match the command line. Their named
-    /// groups are <c>.Matches</c>.</summary>
+    /// <summary>Regular expressions that all have to match the command line. The template in <c>name</c> can use their
+    /// named capture groups through <c>.Matches</c>.</summary>
     [Argument("cmdline")]
     public IReadOnlyList<string>? CommandLine { get; init; }
 

@@ -2,7 +2,8 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Processes;
 
-/// <summary>Values of a process that only its own user may read.</summary>
+/// <summary>The values of a process that other users need special permission to read: its I/O counters, its open files,
+/// and its proportional set size (<see cref="Shares"/>).</summary>
 [Flags]
 internal enum PrivateValues : byte
 {
@@ -64,7 +65,8 @@ internal sealed class TrackedProcess(int id, long startTicks) : TrackedTask(id, 
     /// <summary>The process's group, or null if it has none yet.</summary>
     public ProcessGroup? Group { get; set; }
 
-    /// <summary>Whether no matcher selects the process or an ancestor. Only its existence is then tracked.</summary>
+    /// <summary>Whether the process belongs to no group, and will not be matched again. Only its existence is then
+    /// tracked.</summary>
     public bool IsIgnored { get; set; }
 
     public int Parent { get; set; }

@@ -6,15 +6,16 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary><c>arp</c> sets up the collector of ARP entries.</summary>
 public sealed record ArpOptions : IValidated
 {
-    /// <summary>Network devices to exclude.</summary>
+    /// <summary>Regular expression for the network devices to exclude.</summary>
     [Argument("device_exclude")]
     public string DeviceExclude { get; init; } = "";
 
-    /// <summary>Network devices to expose. Defaults to all.</summary>
+    /// <summary>Regular expression for the network devices to expose. Defaults to all.</summary>
     [Argument("device_include")]
     public string DeviceInclude { get; init; } = "";
 
-    /// <summary>Has no effect: the numbers are the same.</summary>
+    /// <summary>Has no effect: Weir always reads <c>/proc/net/arp</c>, which gives the same counts as
+    /// netlink.</summary>
     [Argument("netlink")]
     public bool Netlink { get; init; }
 
@@ -43,11 +44,13 @@ public sealed record CpuOptions : IValidated
     [Argument("info")]
     public bool Info { get; init; }
 
-    /// <summary>Adds <c>node_cpu_info</c>, and <c>node_cpu_bug_info</c> for the bugs that match.</summary>
+    /// <summary>Adds <c>node_cpu_info</c>, and <c>node_cpu_bug_info</c> for the bugs that match this regular
+    /// expression.</summary>
     [Argument("bugs_include")]
     public string BugsInclude { get; init; } = "";
 
-    /// <summary>Adds <c>node_cpu_info</c>, and <c>node_cpu_flag_info</c> for the flags that match.</summary>
+    /// <summary>Adds <c>node_cpu_info</c>, and <c>node_cpu_flag_info</c> for the flags that match this regular
+    /// expression.</summary>
     [Argument("flags_include")]
     public string FlagsInclude { get; init; } = "";
 
@@ -66,7 +69,8 @@ public sealed record DiskOptions : IValidated
     [Argument("device_exclude")]
     public string DeviceExclude { get; init; } = @"^(ram|loop|fd|(h|s|v|xv)d[a-z]|nvme\d+n\d+p)\d+$";
 
-    /// <summary>Disks to expose. When it is set, <c>device_exclude</c> has no effect.</summary>
+    /// <summary>Regular expression for the disks to expose. When it is set, <c>device_exclude</c> has no
+    /// effect.</summary>
     [Argument("device_include")]
     public string DeviceInclude { get; init; } = "";
 
@@ -132,11 +136,11 @@ public sealed record FilesystemOptions : IValidated
 /// <summary><c>hwmon</c> sets up the collector of sensors.</summary>
 public sealed record HwmonOptions : IValidated
 {
-    /// <summary>Chips to expose. Defaults to all.</summary>
+    /// <summary>Regular expression for the chips to expose. Defaults to all.</summary>
     [Argument("chip_include")]
     public string ChipInclude { get; init; } = "";
 
-    /// <summary>Chips to exclude.</summary>
+    /// <summary>Regular expression for the chips to exclude.</summary>
     [Argument("chip_exclude")]
     public string ChipExclude { get; init; } = "";
 
@@ -188,11 +192,11 @@ public sealed record NetdevOptions : IValidated
     [Argument("address_info")]
     public bool AddressInfo { get; init; }
 
-    /// <summary>Network devices to exclude.</summary>
+    /// <summary>Regular expression for the network devices to exclude.</summary>
     [Argument("device_exclude")]
     public string DeviceExclude { get; init; } = "";
 
-    /// <summary>Network devices to expose. Defaults to all.</summary>
+    /// <summary>Regular expression for the network devices to expose. Defaults to all.</summary>
     [Argument("device_include")]
     public string DeviceInclude { get; init; } = "";
 
@@ -255,11 +259,11 @@ public sealed record SystemdOptions : IValidated
     [Argument("task_metrics")]
     public bool TaskMetrics { get; init; }
 
-    /// <summary>Units to exclude.</summary>
+    /// <summary>Regular expression for the units to exclude. It has to match the whole unit name.</summary>
     [Argument("unit_exclude")]
     public string UnitExclude { get; init; } = @".+\.(automount|device|mount|scope|slice)";
 
-    /// <summary>Units to expose.</summary>
+    /// <summary>Regular expression for the units to expose. It has to match the whole unit name.</summary>
     [Argument("unit_include")]
     public string UnitInclude { get; init; } = ".+";
 

@@ -89,7 +89,8 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
         return backend;
     }
 
-    /// <summary>Reads <c>C0A80016:0CEA</c> and <c>[2620:0000:…:0001]:0050</c>.</summary>
+    /// <summary>Parses an address and a port in hexadecimal. <c>C0A80016:0CEA</c> is 192.168.0.22 with port 3306. An
+    /// IPv6 address is in brackets, as in <c>[2620:0000:…:0001]:0050</c>.</summary>
     private static (string Address, string Port) ParseAddress(ReadOnlySpan<byte> text)
     {
         var colon = text.LastIndexOf((byte)':');

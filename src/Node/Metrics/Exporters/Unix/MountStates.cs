@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary>Queries the usage of file systems, with a timeout for each. A hung network mount does not delay the others
-/// further, and is not queried again until it has responded.</summary>
+/// <summary>Queries the usage of file systems one after another, with a timeout for each. If a mount hangs, as a
+/// network mount can, the remaining mounts are queried after its timeout. The hung mount is not queried again until it
+/// has responded.</summary>
 /// <param name="read">Queries one file system by its mount point, and returns 0 or the errno.</param>
 /// <param name="timeout">The timeout for each file system.</param>
 /// <param name="time">The clock for the timeout.</param>

@@ -25,7 +25,8 @@ internal sealed class NameFilter
         if (!GoRegex.TryCompile(pattern, out _, out var error)) problems.Add(argument, error);
     }
 
-    /// <summary>Reports invalid regular expressions, and that only one of the two may be set.</summary>
+    /// <summary>Reports a problem for each invalid regular expression, and another if both the include and the exclude
+    /// pattern are set.</summary>
     public static void CheckPair(
         OptionProblems problems, (string Argument, string Pattern) include, (string Argument, string Pattern) exclude)
     {

@@ -30,7 +30,8 @@ internal sealed class SoftnetCollector(HostPaths host) : ICollector
         if (!files.TryReadLines($"{host.Net}/softnet_stat", out var lines)) return false;
         for (var number = 0; lines.TryTakeLine(out var line); number++)
         {
-            // Older kernels have as few as 9 columns, and no CPU number. Only online CPUs have a line.
+            // Older kernels have as few as 9 columns, and no CPU number, so the line's index is used instead. That can
+            // differ from the CPU's number, because only online CPUs have a line.
             var count = 0;
             while (count <= CpuColumn && !line.Rest.Trim((byte)' ').IsEmpty) _values[count++] = line.TakeHexadecimal();
             if (count < 9) throw new InvalidDataException("softnet_stat has a line with fewer than 9 columns");

@@ -15,7 +15,8 @@ internal sealed class SysctlCollector(HostPaths host, SysctlOptions options) : I
         foreach (var (name, families) in _numbers)
         {
             var values = Read(name, files).Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
-            // A setting with several values uses the names from the option, or else an index label.
+            // If the entry in "include" names the values, as in fs.file-nr:total,free,max, each value becomes its own
+            // metric. Otherwise, several values share one metric and are told apart by the label "index".
             if (values.Length != families.Length && families.Length > 1)
                 throw new InvalidDataException($"{name} has {values.Length} values but {families.Length} names");
             for (var i = 0; i < values.Length; i++)

@@ -55,7 +55,8 @@ internal sealed class TimexCollector : ICollector
     public bool Collect(HostFiles files, FamilyPage page)
     {
         var state = LinuxHost.ReadClock(out var clock);
-        // A seccomp filter can forbid adjtimex. That is not reported as a missing file permission.
+        // A seccomp filter can forbid adjtimex. The failure is not marked as IsDenied, because Weir would then report
+        // it as a missing file permission.
         Failure = state < 0 ? Forbidden : null;
         if (state < 0) return false;
         var unit = (clock.Status & CountsNanoseconds) != 0 ? Nano : Micro;

@@ -5,7 +5,8 @@ using Weir.Routing.Configuration.Library;
 namespace Weir.Node.Metrics.Exporters.Unix;
 
 /// <summary><c>prometheus.exporter.unix</c> exposes metrics of the host with the names that node_exporter uses.
-/// Patterns in its blocks are regular expressions that can match any part of a name.</summary>
+/// Patterns in its blocks are regular expressions that can match any part of a name, except in <c>systemd</c>, where
+/// they have to match the whole name.</summary>
 [Component("prometheus.exporter.unix", Exports = typeof(DiscoveredTargets))]
 public sealed record UnixOptions : IValidated
 {
