@@ -135,17 +135,19 @@ internal sealed record HostNames(
         Environment.GetEnvironmentVariable);
 }
 
-/// <summary>Block <c>docker</c>.</summary>
+/// <summary><c>docker</c> configures the detector of that name.</summary>
 public record DetectorOptions
 {
     [Block("resource_attributes")]
     public DetectedAttributeOptions Attributes { get; init; } = new();
 }
 
-/// <summary>Block <c>system</c>.</summary>
+/// <summary><c>system</c> configures the detector of that name.</summary>
 public sealed record SystemDetectorOptions : DetectorOptions
 {
-    /// <summary><c>dns</c>, <c>lookup</c> and <c>cname</c> query DNS; <c>os</c> does not.</summary>
+    /// <summary>Where <c>host.name</c> comes from. <c>dns</c>, <c>lookup</c> and <c>cname</c> query DNS for the full
+    /// name, and <c>os</c> uses the kernel's host name. Only the first source is used. If DNS fails, the kernel's name
+    /// is the fallback.</summary>
     [Argument("hostname_sources")]
     public IReadOnlyList<string> HostNameSources { get; init; } = ["dns", "os"];
 }

@@ -16,11 +16,16 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
     /// <summary>The referenced Secrets and ConfigMaps, each with its data at the time of reading.</summary>
     public Dictionary<DataWatch, KnownData?> Named { get; } = [];
 
-    /// <summary>The paths of the spec fields that refer to files on the node, where that is allowed.</summary>
+    /// <summary>The spec fields that refer to files on the node, such as <c>spec.endpoints[0].bearerTokenFile</c>. Only
+    /// ServiceMonitors may have them, and only with <c>allow_arbitrary_file_access</c>.</summary>
     public List<string> Files { get; } = [];
 
-    /// <param name="owner">An endpoint, or another object with HTTP client fields.</param>
-    /// <param name="proxy">The object that has <c>proxyUrl</c>: the owner, or a prober.</param>
+    /// <summary>Reads the authentication, TLS, proxy and other HTTP client settings from a part of the resource's
+    /// spec.</summary>
+    /// <param name="owner">The spec object that has these settings, such as an item of a ServiceMonitor's
+    /// <c>endpoints</c>.</param>
+    /// <param name="proxy">The spec object that has <c>proxyUrl</c>: the <c>prober</c> of a Probe, and otherwise the
+    /// same object as <paramref name="owner"/>.</param>
     public HttpClientOptions Read(SpecField owner, SpecField proxy)
     {
         var tokenFile = FileOf(owner["bearerTokenFile"], "authorization");

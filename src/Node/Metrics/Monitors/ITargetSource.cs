@@ -14,7 +14,9 @@ internal interface ITargetSource
     /// <summary>The watches that must run to keep the targets current.</summary>
     IEnumerable<IWatch> Watches { get; }
 
-    /// <summary>Distinguishes the sources of one job.</summary>
+    /// <summary>Identifies this source among the sources of its job, so that it can be matched with its predecessor
+    /// after the resource changes. It is the namespace that the source watches, or "" if it watches no single
+    /// namespace.</summary>
     string Scope => "";
 
     /// <summary>Whether the first listing has completed. Until then, the targets are unknown rather than

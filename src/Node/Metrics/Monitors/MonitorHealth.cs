@@ -7,7 +7,8 @@ namespace Weir.Node.Metrics.Monitors;
 
 /// <summary>Reports the health of a <c>prometheus.operator.…</c> component, from its resource listings, its resources
 /// and their targets.</summary>
-/// <remarks>Each fault is logged and counted when it begins.</remarks>
+/// <remarks>Each fault of a listing or a resource is logged and counted when it begins. The faults of targets only
+/// become part of the reported health.</remarks>
 internal sealed class MonitorHealth(IComponentHost host)
 {
     private readonly MetricFamily _failures = host.Events.Metrics.Counter(

@@ -146,7 +146,8 @@ public sealed record MonitorScrapeOptions
     [Argument("native_histogram_bucket_limit")]
     public uint BucketLimit { get; init; }
 
-    /// <summary>Buckets of a native histogram are merged until they grow by at least this factor.</summary>
+    /// <summary>Minimum ratio between the upper and the lower bound of a bucket in a native histogram, such as 1.1.
+    /// Narrower buckets are merged. 0 means no minimum.</summary>
     [Argument("native_histogram_min_bucket_factor")]
     public double BucketFactorMin { get; init; }
 
@@ -158,7 +159,8 @@ public sealed record MonitorScrapeOptions
     [Argument("enable_type_and_unit_labels")]
     public bool AddsTypeAndUnit { get; init; }
 
-    /// <summary>Whether counters that started since the last scrape get a zero sample at their start time.</summary>
+    /// <summary>Whether counters that started since the last scrape get a zero sample at their start time. Requires the
+    /// OpenMetrics format, and has no effect when clustering is enabled.</summary>
     [Argument("start_timestamp_zero_ingestion")]
     public bool AddsStartSamples { get; init; }
 

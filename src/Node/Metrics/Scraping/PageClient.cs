@@ -16,7 +16,8 @@ internal enum ScrapeFailure
 {
     None,
 
-    /// <summary>There was no response, or it was interrupted.</summary>
+    /// <summary>There was no response, the response was interrupted, or a built-in exporter returned an error
+    /// message.</summary>
     Connection,
 
     Timeout,
@@ -102,8 +103,8 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
-            // Turn any exception of an exporter into a failed scrape, so that it does not restart the scrapes of other
-            // targets.
+            // Turn any exception of an exporter into a failed scrape. Otherwise it would end the component's scrape
+            // loop, and interrupt the scrapes of all other targets.
             return PageAnswer.Failed(ScrapeFailure.Exporter, $"{failure.GetType().Name}: {failure.Message}");
         }
 

@@ -160,8 +160,8 @@ internal sealed class ScrapeLoop(
         ReportHealth();
     }
 
-    /// <summary>Disposes retired clients after the running scrapes have ended, which their timeouts
-    /// guarantee.</summary>
+    /// <summary>Disposes the HTTP clients of replaced jobs, after the running scrapes that may still use them have
+    /// ended.</summary>
     private static async Task DisposeAfterAsync(List<PageClient> clients, Task[] users)
     {
         await Task.WhenAll(users).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

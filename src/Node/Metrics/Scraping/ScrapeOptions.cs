@@ -29,7 +29,8 @@ public enum ScrapeProtocol
 /// <summary>Which metric and label names are valid.</summary>
 public enum NameValidation
 {
-    /// <summary>Letters, digits and underscores.</summary>
+    /// <summary>Letters, digits and underscores, and in metric names also colons. A name must not start with a
+    /// digit.</summary>
     Legacy,
 
     /// <summary>Any character.</summary>
@@ -53,7 +54,7 @@ public enum NameEscaping
 }
 
 /// <summary><c>prometheus.scrape</c> scrapes metrics from targets at a regular interval. A limit of 0 disables that
-/// limit.</summary>
+/// limit, except for <c>body_size_limit</c>.</summary>
 [Component("prometheus.scrape")]
 public sealed record ScrapeOptions : IValidated, IClusteredOptions
 {
@@ -138,7 +139,7 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("enable_protobuf_negotiation")]
     public bool EnableProtobufNegotiation { get; init; }
 
-    /// <summary>Protocol to assume for responses without a content type.</summary>
+    /// <summary>Protocol to assume for responses whose content type is missing or unknown.</summary>
     [EmptyIsDefault]
     [Argument("scrape_fallback_protocol")]
     public ScrapeProtocol ScrapeFallbackProtocol { get; init; } = ScrapeProtocol.PrometheusText004;
@@ -160,12 +161,13 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("native_histogram_bucket_limit")]
     public uint NativeHistogramBucketLimit { get; init; }
 
-    /// <summary>Buckets of a native histogram are merged until they grow by at least this factor.</summary>
+    /// <summary>Minimum ratio between the upper and the lower bound of a bucket in a native histogram, such as 1.1.
+    /// Narrower buckets are merged. 0 means no minimum.</summary>
     [Argument("native_histogram_min_bucket_factor")]
     public double NativeHistogramMinBucketFactor { get; init; }
 
-    /// <summary>Whether counters that started since the last scrape get a zero sample at their start time. Only
-    /// OpenMetrics provides start times.</summary>
+    /// <summary>Whether counters that started since the last scrape get a zero sample at their start time. Requires the
+    /// OpenMetrics format, and has no effect when clustering is enabled.</summary>
     [Argument("start_timestamp_zero_ingestion")]
     public bool StartTimestampZeroIngestion { get; init; }
 

@@ -56,7 +56,8 @@ internal sealed class TargetScraper(
     /// due.</summary>
     public bool IsGone { get; set; }
 
-    /// <summary>Whether the target's series have been marked stale, with no scrape since.</summary>
+    /// <summary>Whether discovery has removed the target and none of its series is left to mark stale. The scraper can
+    /// then be disposed, once <see cref="Running"/> has completed.</summary>
     public bool IsEnded => _turnsGone > 0 && _offered.Count == 0;
 
     /// <summary>Whether another node of the cluster scrapes the target.</summary>
@@ -161,8 +162,8 @@ internal sealed class TargetScraper(
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
-        // If a removed target has returned, stop offering its old series to a successor, and mark the unclaimed ones
-        // stale.
+        // A target that discovery removed and then added again may still have old series that wait for a replacement
+        // target to continue them. End that wait, and mark the series stale that no target has continued.
         if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds());
         var outcome = new Outcome(
             answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept,
@@ -189,8 +190,10 @@ internal sealed class TargetScraper(
         _unscraped.NoteScraped(this, round);
     }
 
-    /// <summary>Marks the series of a removed target stale. Series that a replacement target at another address could
-    /// continue are first offered to it for a few intervals.</summary>
+    /// <summary>Marks the series of a removed target stale. A series with a different <c>instance</c> label than the
+    /// target's, as with <c>honor_labels</c>, may be continued by a replacement target. It is marked stale only if no
+    /// target continues it within <see cref="SeriesHandover.IntervalsMax"/> scrape intervals.</summary>
+    /// <param name="turn">How often a scrape has been due since the target was removed, starting at 1.</param>
     private async Task RetireAsync(int turn, DateTimeOffset at, bool isShared, CancellationToken cancel)
     {
         if (_samples is null) return;

@@ -4,9 +4,12 @@ using Weir.Node.Sources.Files.Globbing;
 
 namespace Weir.Node.Migration.Finishing;
 
-/// <summary>Copies the configuration, and the files that it names, to a folder of <c>weir.service</c>.</summary>
-/// <remarks>Files in the old package's folders are copied, because a purge deletes them. Other files stay where they
-/// are if the service can read them, so that renewed certificates and generated targets keep arriving.</remarks>
+/// <summary>Copies the configuration of a service that Weir has taken over, and the files that it names, to a folder of
+/// <c>weir.service</c>.</summary>
+/// <remarks>Files in the folders of the Promtail or Alloy package are copied, because a purge of the package deletes
+/// them. So are files in the configuration's folder, unless that is a shared one such as <c>/etc</c>. Other files stay
+/// where they are if <c>weir.service</c> can read them, so that renewed certificates and generated targets keep
+/// arriving.</remarks>
 internal sealed class ConfigurationCopy
 {
     private const int FilesMax = 10_000;
@@ -48,7 +51,8 @@ internal sealed class ConfigurationCopy
             .ToDictionary(name => name, ListFiles);
     }
 
-    /// <summary>All files that the configuration names.</summary>
+    /// <summary>The files that the configuration, the flags and the variables refer to, such as certificates and
+    /// passwords. Log files and Promtail's positions file are not included.</summary>
     public IEnumerable<string> NamedFiles => _named.Values.SelectMany(files => files);
 
     /// <summary>The original paths of the copied files.</summary>
@@ -112,8 +116,11 @@ internal sealed class ConfigurationCopy
     public string GetNewPath(string path) => PathMap.IsWithin(path, _configurationFolder)
         ? _folder + path[_configurationFolder.Length..] : $"{_folder}/files{path}";
 
-    /// <returns>The computed paths that are wrong after the move: originals that the node still uses, and log paths
-    /// that a rewritten variable has redirected to the folder of the copies.</returns>
+    /// <summary>Lists the paths that are wrong after the configuration was copied, because the configuration computes
+    /// them, for example from a variable.</summary>
+    /// <param name="node">The node as it runs in <c>weir.service</c>.</param>
+    /// <returns>The old paths of copied files that the node still uses, and the log paths that now point into the
+    /// folder of the copies.</returns>
     public List<string> ListMisplaced(NodeSnapshot node) =>
     [
         .. node.Named.Where(name => _named.GetValueOrDefault(name, []).Exists(_contents.ContainsKey))

@@ -17,8 +17,8 @@ internal sealed class NodeSnapshot
 {
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(30);
 
-    /// <summary>The faults that a different user or sandbox can cause. They do not include an endpoint's
-    /// outage.</summary>
+    /// <summary>The kinds of faults that can appear because the node runs as a different user or in a different sandbox
+    /// than before. An endpoint's outage is not among them.</summary>
     private static readonly FaultKind[] AccessFaults =
     [
         FileFaults.Denied, FileFaults.FolderUnreadable, FileFaults.Skipped, FileFaults.Hidden, FileFaults.Unreadable,

@@ -8,8 +8,8 @@ namespace Weir.Node.Migration.Finishing;
 /// The original stays until the move is verified, so that a power cut leaves a whole storage.</summary>
 internal sealed class StorageTransfer(TakenProcess old)
 {
-    /// <summary>The folder for the positions files of Promtail or Alloy. A source that has been quiet since the
-    /// takeover may have no other position.</summary>
+    /// <summary>The folder for copies of the positions files of Promtail or Alloy. They are still needed, because a
+    /// source that has read nothing since the takeover may have no position in Weir's spool.</summary>
     public const string PositionsFolder = $"{StorageFolder.OfService}/takeover";
 
     public const string PromtailPositions = $"{PositionsFolder}/positions.yaml";
@@ -140,8 +140,9 @@ internal sealed class StorageTransfer(TakenProcess old)
 
     private async Task ChangeOwnerAsync(string storage, string owner)
     {
-        // Change the folder itself only if it is weir.service's. Another folder may be shared, and its owner was not
-        // changed.
+        // Change the owner of the storage folder itself only if it is weir.service's folder. The old unit's folder may
+        // be shared with other programs, and the move has not changed its owner, so an undo has nothing to restore
+        // there.
         if (storage == _target) await HostChanges.RunAsync("chown", owner, storage);
         await HostChanges.RunAsync("chown", ["-hR", owner, "--", .. ListEntries(storage)]);
     }

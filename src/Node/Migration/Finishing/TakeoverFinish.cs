@@ -130,8 +130,8 @@ internal sealed partial class TakeoverFinish
     {
         var packaged = File.Exists(PackagedEnvironment) ? File.ReadAllText(PackagedEnvironment) : null;
         var variables = ServiceDefinition.SelectVariables(_old.Command, [.. _copy.Sources]);
-        // Omit variables that /etc/weir/environment already sets. A copy in takeover.env would override later edits of
-        // that file.
+        // Leave Weir's own variables out of takeover.env if /etc/weir/environment sets them to the same value.
+        // Otherwise takeover.env would override later edits of /etc/weir/environment.
         foreach (var (name, value) in UnitText.ReadEnvironment(packaged ?? ""))
         {
             var isOwn = name != WeirVariables.Options && WeirVariables.Find(name) is not null;

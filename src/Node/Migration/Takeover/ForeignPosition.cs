@@ -8,7 +8,8 @@ namespace Weir.Node.Migration.Takeover;
 
 /// <summary>A source's read position in the form that Promtail and Alloy store.</summary>
 /// <param name="Source">The key of the source in Weir.</param>
-/// <param name="Reader">The reader's name in <c>AlloyStorage</c>, or "" for a journal.</param>
+/// <param name="Reader">Identifies the tailed path or the container within its component. It is the key of the target's
+/// labels in <c>AlloyStorage</c>, and "" for a journal.</param>
 /// <param name="Name">The path of a file, or <c>cursor-</c> followed by a container's id or a journal's job.</param>
 /// <param name="Value">The byte offset in a file, the Unix seconds for a container, or the cursor of a journal.</param>
 internal sealed record ForeignPosition(SourceKey Source, string Reader, string Name, string Value)
@@ -21,8 +22,9 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
     private const string JournalComponent = "loki.source.journal.";
     private const int ContainerIdLength = 64;
 
-    /// <summary>Converts positions, and keeps only the newest generation of each file and the newest cursor of each
-    /// journal.</summary>
+    /// <summary>Converts Weir's positions to the form of Promtail and Alloy. A path that was rotated can have a
+    /// position for each of its files, and a journal can have several cursors. In both cases, only the newest is
+    /// kept.</summary>
     public static IReadOnlyList<ForeignPosition> Newest(
         IEnumerable<SourcePosition> positions, IReadOnlyDictionary<string, string>? jobs = null) =>
     [

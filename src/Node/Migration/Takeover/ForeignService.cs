@@ -38,8 +38,10 @@ internal sealed class ForeignService(string name) : IForeignService
     /// <summary>The variables that <see cref="InstallAsync"/> adds to the service.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Whether <c>weir.service</c> was not running at the takeover. If so, a drop-in of that service does not
-    /// show that a second Weir is intended.</summary>
+    /// <summary>Whether <c>weir.service</c> was not running at the takeover. This is recorded as
+    /// <c>X-WeirIsAlone=yes</c> in <see cref="DropIn"/>. Without that line, the package's script
+    /// <c>restart-takeover</c> treats any drop-in of <c>weir.service</c> as a sign that the operator wants a second
+    /// Weir beside this service.</summary>
     public bool IsAlone { get; init; }
 
     /// <summary>The environment file for <see cref="Variables"/>. Unlike a drop-in, only root can read it, because a
@@ -71,7 +73,8 @@ internal sealed class ForeignService(string name) : IForeignService
         }
     }
 
-    /// <returns>The <c>ExecStart</c> for Weir; null if the service's own does not name the program.</returns>
+    /// <summary>Translates the service's <c>ExecStart</c> into one that starts Weir with the same arguments.</summary>
+    /// <returns>Null if the service's <c>ExecStart</c> does not name the Promtail or Alloy binary.</returns>
     public async Task<string?> TranslateCommandAsync(RunningCommand running)
     {
         _ = await ReloadAsync(); // the unit may have been edited; a failure shows when the drop-in is installed

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>The volume that Weir's container images declare. A new spool goes there if it would otherwise be deleted
-/// with the container, because Compose files for Promtail and Alloy have no volume for a backlog.</summary>
+/// <summary>The volume that Weir's container images declare. Compose files for Promtail and Alloy have no volume for a
+/// backlog, so a new spool goes into this volume if its usual folder would be deleted with the container.</summary>
 /// <param name="folder">The mount point of the volume.</param>
 /// <param name="mounts">The lines of <c>/proc/self/mountinfo</c>.</param>
 internal sealed class ImageVolume(string folder, IReadOnlyList<string> mounts)

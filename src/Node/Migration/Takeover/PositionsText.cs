@@ -26,9 +26,11 @@ internal static class PositionsText
         return Compose(values.Select(one => $"  {Quote(one.Key)}: {Quote(one.Value)}\n"));
     }
 
-    /// <param name="positions">The positions of one component.</param>
-    /// <param name="labels">The labels of each reader. A position without labels is no longer a target and is omitted,
-    /// unless it is a journal's.</param>
+    /// <summary>Renders Alloy's positions file for one component.</summary>
+    /// <param name="positions">The positions of the component.</param>
+    /// <param name="labels">The labels of the component's current targets, by <see cref="ForeignPosition.Reader"/>. The
+    /// position of a file or container that is not among these targets is omitted. A journal's position needs no
+    /// labels.</param>
     public static string OfAlloy(IEnumerable<SourcePosition> positions, IReadOnlyDictionary<string, string> labels) =>
         Compose(
             from one in ForeignPosition.Newest(positions)

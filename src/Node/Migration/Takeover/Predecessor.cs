@@ -23,8 +23,9 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     private readonly string? _positions =
         settings.Dialect == Dialect.Promtail && early?.PositionsFile is { } file ? Path.GetFullPath(file) : null;
 
-    /// <summary>The path of a backup of Promtail's positions file, kept if the original is in a temporary folder. A
-    /// source that has been quiet since the takeover may have no other position.</summary>
+    /// <summary>The path of a backup of Promtail's positions file, kept if the original is in a temporary folder. The
+    /// file is still needed, because a source that has read nothing since the takeover may have no position in Weir's
+    /// spool.</summary>
     private readonly string _backup = Path.Combine(settings.SpoolPath, "positions.backup");
 
     private bool _hasFollowed;
@@ -56,8 +57,9 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         _hasFollowed = true;
     }
 
-    /// <summary>Writes Promtail's positions after a failed start, so that a node that has crashed and no longer starts
-    /// can be given back. Alloy's positions need the labels of running sources.</summary>
+    /// <summary>Writes Promtail's positions file after a failed start, so that <c>weir giveback</c> can return a node
+    /// that has crashed and no longer starts to Promtail. Alloy's positions files are not written, because they contain
+    /// labels that only running sources can provide.</summary>
     public async Task PrecedeAfterFailureAsync()
     {
         try
@@ -80,8 +82,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         {
             await WritePositionsAsync(last);
         }
-        // Only warn in Weir's container image, where the node may run as a user that cannot write to the positions
-        // folder.
+        // In Weir's container image, a failed write causes only a warning, because the node may run there as a user
+        // that cannot write to the positions folder.
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException
             && ImageVolume.Find() is not null)
         {

@@ -40,7 +40,8 @@ internal sealed class UnitFileCheck(string root, string unit, TimeProvider time)
         string[] names = unit.Split('@') is [var template, _] ? [unit, $"{template}@.service"] : [unit];
         foreach (var path in names.SelectMany(name => Folders.Select(folder => Path.Join(root, folder, name))))
         {
-            // A masked unit is a link to /dev/null. Any other link may lead to a folder that the sandbox hides.
+            // A masked unit is a link to /dev/null, so an empty file counts as missing. A link that cannot be followed
+            // for lack of access counts as present, because it may lead to a folder that the sandbox hides.
             if (FileFacts.TryRead(path, out var file, out var error)) return file.Size > 0;
             if (error == LibC.ErrorAccess && new FileInfo(path).Exists) return true;
         }

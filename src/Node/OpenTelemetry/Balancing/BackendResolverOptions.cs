@@ -38,7 +38,7 @@ public sealed record BackendResolverOptions : IValidated
 /// <summary>A fixed list of backends.</summary>
 public sealed record StaticBackendOptions : IValidated
 {
-    /// <summary>Each is <c>host:port</c>, or a host whose port is 4317.</summary>
+    /// <summary>Backends as <c>host:port</c> or <c>host</c>. The port defaults to 4317.</summary>
     [Argument("hostnames", Required = true)]
     public IReadOnlyList<string> Hostnames { get; init; } = [];
 
@@ -58,7 +58,7 @@ public sealed record StaticBackendOptions : IValidated
     }
 }
 
-/// <summary>Each address of a name is a backend.</summary>
+/// <summary>Resolves a host name through DNS, and uses each of its IP addresses as a backend.</summary>
 public sealed record DnsBackendOptions : IValidated
 {
     private const int NameLengthMax = 254;

@@ -16,8 +16,8 @@ public sealed record LoadBalancingOptions : IValidated
     [Argument("routing_key")]
     public RoutingKey RoutingKey { get; init; }
 
-    /// <summary>Only in Weir. Positions of the hash ring: 36000 as in Alloy 1.11 to 1.18, or 131071 as in later
-    /// collectors.</summary>
+    /// <summary>Only in Weir. Number of positions on the hash ring that assigns routing keys to backends: 36000 as in
+    /// Alloy 1.11 to 1.18, or 131071 as in later collectors.</summary>
     [Argument("ring_size")]
     public int RingSize { get; init; } = BackendRing.Size;
 

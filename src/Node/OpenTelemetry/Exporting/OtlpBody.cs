@@ -42,8 +42,10 @@ internal static class OtlpBody
         return null;
     }
 
+    /// <summary>Joins the pieces of a request, and applies the compression.</summary>
     /// <param name="request">The pieces of the uncompressed request.</param>
-    /// <inheritdoc cref="Unpack"/>
+    /// <param name="isFramed">Whether to prepend a gRPC message header.</param>
+    /// <returns>The body in an array from the shared pool, which the caller must return.</returns>
     public static ArraySegment<byte> Pack(
         IReadOnlyList<ReadOnlyMemory<byte>> request, OtlpCompression compression, bool isFramed)
     {

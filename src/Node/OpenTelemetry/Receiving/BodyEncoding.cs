@@ -14,8 +14,9 @@ internal static class BodyEncoding
 
     private const string Snappy = "snappy";
 
-    /// <summary>Whether the whole body must be read before it is decompressed. Block decoding needs no window besides
-    /// the output, whereas a sender could make a streaming window arbitrarily large.</summary>
+    /// <summary>Whether the whole body is read first and then decompressed as one block, instead of as a stream. That
+    /// needs no memory besides the input and the output. A streaming decoder also needs a history buffer, whose size
+    /// the sender chooses and could make arbitrarily large.</summary>
     public static bool IsBlock(string encoding) => encoding is Snappy or "x-snappy-framed" or Zstd;
 
     /// <summary>Returns the canonical name of an encoding, or "" for uncompressed.</summary>

@@ -38,7 +38,8 @@ internal sealed class CorsRules(CorsOptions? options)
         if (origin.Length == 0 || fitting.Count == 0) return false;
 
         answer.AccessControlAllowOrigin = origin;
-        // sendBeacon always sends credentials. A page that only the wildcard allows must not act as the user.
+        // Allow credentials, because the browser's sendBeacon always sends them. Make an exception for an origin that
+        // matches only "*", because otherwise any web page could act as the user.
         if (fitting.Exists(allowed => allowed != Any)) answer.AccessControlAllowCredentials = "true";
         if (options.ExposedHeaders.Count > 0)
             answer.AccessControlExposeHeaders = string.Join(", ", options.ExposedHeaders);

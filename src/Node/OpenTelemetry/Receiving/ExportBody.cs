@@ -106,7 +106,8 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     private void Unpack(string encoding, long bytesMax)
     {
         var length = BodyEncoding.RoomFor(encoding, Bytes);
-        // For zstd, the length is only an upper bound if the sender did not declare the size.
+        // For zstd, the length may be just an upper bound, because the sender need not declare the size. So decompress
+        // the block, and see whether it fits.
         if (length > bytesMax && encoding != BodyEncoding.Zstd) throw new BodyTooLargeException(bytesMax);
         var room = (int)Math.Min(length, bytesMax);
         share.Hold(_bytes.Length + (long)room);

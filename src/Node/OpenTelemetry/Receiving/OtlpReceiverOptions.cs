@@ -39,7 +39,7 @@ public sealed record OtlpReceiverOptions : IValidated
     }
 }
 
-/// <summary>Block <c>grpc</c>.</summary>
+/// <summary><c>grpc</c> configures the listener for OTLP over gRPC.</summary>
 public sealed record GrpcListenerOptions : IListenerOptions
 {
     private const int BytesDefault = 4 * 1024 * 1024;
@@ -116,7 +116,8 @@ public sealed record KeepAliveParameterOptions
     [Wait]
     public TimeSpan ConnectionAgeMax { get; init; }
 
-    /// <summary>Time allowed for pending requests after that age; 0 for no limit.</summary>
+    /// <summary>Time allowed for pending requests after a connection has reached <c>max_connection_age</c>; 0 for no
+    /// limit.</summary>
     [Argument("max_connection_age_grace")]
     [Wait]
     public TimeSpan ConnectionAgeGrace { get; init; }
@@ -132,7 +133,8 @@ public sealed record KeepAliveParameterOptions
     public TimeSpan Timeout { get; init; }
 }
 
-/// <summary>The block has no effect and causes a warning: Weir never disconnects a client for its pings.</summary>
+/// <summary>The block has no effect: Weir never disconnects a client for its pings. Setting <c>min_time</c> causes a
+/// warning.</summary>
 public sealed record KeepAlivePolicyOptions : IValidated
 {
     [Argument("min_time")]
@@ -149,7 +151,7 @@ public sealed record KeepAlivePolicyOptions : IValidated
     }
 }
 
-/// <summary>Block <c>http</c>.</summary>
+/// <summary><c>http</c> configures the listener for OTLP over HTTP.</summary>
 public sealed record HttpListenerOptions : IValidated, IListenerOptions
 {
     private const int BytesDefault = 20 * 1024 * 1024;

@@ -81,7 +81,8 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
             await _delivery.ApplyAsync(_store, new DestinationSettings
             {
                 IsLocal = true,
-                // Undecided spans stay in the spool, and are decided after the next start.
+                // A short drain at shutdown is enough, because undecided spans stay in the spool, and are decided after
+                // the next start.
                 DrainTimeout = TimeSpan.FromSeconds(2),
                 Endpoints =
                 [
@@ -111,8 +112,8 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         }
         catch (IOException)
         {
-            // The lane reads the spans again and reports the failure. Their traces are decided from the spans that it
-            // finds.
+            // Ignore the failure here. The lane reads the same spans again to push them, and reports the failure then.
+            // Traces that were not restored are decided from the spans that the lane can read.
         }
     }
 

@@ -46,7 +46,8 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
     /// <summary>The node name that the API uses for dead letters stored in RabbitMQ.</summary>
     public const string Broker = "@broker";
 
-    /// <summary>The maximum number of dead letters in one response.</summary>
+    /// <summary>The highest and default <c>limit</c> for the dead letters in one response. A response exceeds its limit
+    /// only to keep together the dead letters of different nodes that have the same id.</summary>
     public const int LettersMax = 1000;
 
     public void Map(IEndpointRouteBuilder routes)

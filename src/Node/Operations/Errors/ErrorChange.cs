@@ -26,8 +26,8 @@ internal static class ErrorChanges
     /// <summary>The minimum number of additional entries that counts as growth. Fewer can occur by chance.</summary>
     private const int GrowthMin = 10;
 
-    /// <summary>A time span is compared with the history before it only if that history is at least this fraction of
-    /// its length.</summary>
+    /// <summary>A kind can count as growing in a time span only if the stored history before that span is at least this
+    /// fraction of the span's length. For example, a span of 10 hours needs 1 hour of history.</summary>
     private const double ComparedShareMin = 0.1;
 
     /// <param name="readFrom">The time from which the stores with this kind of error were read in full, in Unix

@@ -103,8 +103,8 @@ internal sealed class FleetErrors(
                 merged = _kinds[kind.Key] = new Merged(node);
             }
 
-            // Use the start of this service's own history, so that a small service's long history does not make the
-            // errors of a large one look new.
+            // Use the time from which this service's own stored lines are complete. The store may hold a small
+            // service's lines for much longer, and measured from those, an old error of a large service would look new.
             var storedFrom = history?.GetCompleteFrom(kind.Tenant, kind.Service) ?? 0;
             merged.ReadFrom = Math.Min(merged.ReadFrom, Math.Max(readFrom, storedFrom));
             if (part.IsCopy && kind.FirstOrigin?.Host.Length == 0)
@@ -145,9 +145,10 @@ internal sealed class FleetErrors(
         }
     }
 
-    /// <summary>Merges the kinds that match the requested id only through their family, a broader group of similar
-    /// errors. If a kind has exactly that id, the others are left out, so that its details agree with its row in the
-    /// list.</summary>
+    /// <summary>Handles the kinds that match the requested error id only indirectly: through their family, a broader
+    /// group of similar errors, or through the id that an earlier release gave them. They are merged like other kinds.
+    /// But if a request for details also finds a kind with exactly that id in the same tenant, they are left out, so
+    /// that the details agree with that kind's row in the list.</summary>
     private void MergeRelated(bool showsDetails)
     {
         var tenantsWithKind = _kinds.Keys.Where(key => !key.IsRelated).Select(key => key.Tenant).ToHashSet();
@@ -163,8 +164,8 @@ internal sealed class FleetErrors(
         if (hasOmitted) Notes.Add("A search for this id also finds similar kinds, which are not counted here.");
     }
 
-    /// <summary>Assigns kinds without a scope, such as those from an older node, to their service's scope if it has
-    /// exactly one.</summary>
+    /// <summary>Fills in the scope (the Compose project or Kubernetes namespace) of kinds that have none, such as those
+    /// from an older node, if all other kinds of the same service that have a scope agree on it.</summary>
     private void MergeUnscoped()
     {
         foreach (var rows in _kinds.Values.ToLookup(row => (row.Kind.Tenant, row.Kind.Service)))
@@ -180,8 +181,9 @@ internal sealed class FleetErrors(
         }
     }
 
-    /// <summary>Gives each workload its own scope filter where several share an application label. They have the same
-    /// error ids, so the namespace alone would select too much.</summary>
+    /// <summary>Makes each kind's <see cref="ErrorAnswer.ScopeFilter"/> select its own workload, where several
+    /// workloads in a namespace share an application label. Their errors have the same ids, so a search by id and
+    /// namespace alone would also find the entries of the other workloads.</summary>
     private void SeparateWorkloads()
     {
         var scoped = _kinds.Values.Select(row => row.Kind).Where(kind => kind.Scope is not null);
@@ -200,7 +202,7 @@ internal sealed class FleetErrors(
         merged.ReadFrom = Math.Min(merged.ReadFrom, row.ReadFrom);
         var latestEntry = row.Kind.Last >= merged.Kind.Last ? row.Kind.Entry : merged.Kind.Entry;
         Merge(merged.Kind, row.Kind, row.Node);
-        merged.Kind.Entry = latestEntry; // restore the entry, because Merge has attributed it to a node again
+        merged.Kind.Entry = latestEntry; // undo Merge's attribution to row.Node: this entry already names its node
     }
 
     private void Merge(ErrorKind sum, ErrorKind kind, Member node)
