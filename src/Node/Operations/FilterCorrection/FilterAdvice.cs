@@ -14,7 +14,7 @@ internal sealed record FilterAdvice(string Code, string Reason, IReadOnlyList<st
     /// <summary>The node to search, if a term has named one.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Whether the correction is a LogQL query, whose selector replaces
-    /// <see cref="FilterAdviser.Within"/>.</summary>
+    /// <summary>Whether the correction is a LogQL query. Its selector already includes the terms of
+    /// <see cref="FilterAdviser.Within"/>, so the caller must not apply them again.</summary>
     public bool IsQuery { get; init; }
 }

@@ -2,8 +2,8 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.FilterCorrection;
 
-/// <summary>Corrects a term such as <c>job=235</c> or <c>host!=db1</c> that was meant for a field of the line, and has
-/// tested the label of that name.</summary>
+/// <summary>Corrects a term such as <c>job=235</c> or <c>host!=db1</c> that was meant to test a JSON or logfmt field of
+/// the line, but tests the stream's label of the same name instead.</summary>
 internal sealed class HiddenFieldCorrection(IFilterEvidence evidence, QueryCorrection queries, bool foundNothing)
 {
     private static readonly string[] Parsers = ["json", "logfmt"];

@@ -62,7 +62,8 @@ internal sealed class NameCorrection(IFilterEvidence evidence, bool foundNothing
     private static Correction SelectService(string subject, KnownService service) =>
         new(subject, FilterTerms.Create("service", service.Name)) { Scope = [.. service.Filter?.Skip(1) ?? []] };
 
-    /// <summary>Suggests a field only if lines can have it. Which labels exist depends on the configuration.</summary>
+    /// <summary>Corrects one term, or returns null. <c>name:value</c> becomes <c>name=value</c> only if it tests the
+    /// level or a line matches the new term, because the labels that exist depend on the configuration.</summary>
     private async Task<Correction?> CorrectTermAsync(string term)
     {
         if (term.Split(':', 2) is not [var name, var value]) return await FindNameAsync(term);

@@ -30,8 +30,8 @@ internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<st
         return new FilterAdvice(FilterAdvice.LogQl, reason, ["{" + matchers + separator + rest]) { IsQuery = true };
     }
 
-    /// <returns>A LogQL query for the field terms and stages. Null if a field is neither a label nor the
-    /// level.</returns>
+    /// <returns>A LogQL query for the field terms and stages. Null if a field is neither a label nor the level, if no
+    /// line matches the label terms, or if a term cannot be written as a label matcher.</returns>
     public async Task<string?> CreateAsync(IReadOnlyList<string> fields, string stages)
     {
         var ofLevel = fields.Where(term => FilterTerms.TryParse(term)?.Levels < LogFilter.AllLevels).ToList();
@@ -54,8 +54,10 @@ internal sealed class QueryCorrection(IFilterEvidence evidence, IReadOnlyList<st
         return term.Name + term.Sign + LogFilter.Quote(term.Value);
     }
 
-    /// <summary>Returns the label matchers for a service name, or null if the line's labels do not explain it. The name
-    /// can also be a unit or a workload, and can begin with a scope.</summary>
+    /// <summary>Translates <c>service=NAME</c> into label matchers, using the labels of a line that the term matches.
+    /// The name can also be a systemd unit or a Kubernetes workload, and can begin with a project or a namespace, as in
+    /// <c>shop/api</c>.</summary>
+    /// <returns>Null if the name cannot be found in the line's labels.</returns>
     private static string? SelectService(string name, MatchingLine line)
     {
         if (line.Service == name) return $"{ServiceName.Name}={LogFilter.Quote(name)}";

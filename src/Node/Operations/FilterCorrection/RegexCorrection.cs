@@ -17,8 +17,9 @@ internal static partial class RegexCorrection
         var patterns = texts.FindAll(IsPattern);
         if (patterns.Count == 0)
             return terms.SequenceEqual(typed) ? null : Create("A field needs =~ for a regular expression.", terms);
-        // If there are field terms, split a pattern such as a.*b into phrases. That loses their order, but keeps those
-        // terms, which LogQL can only approximate.
+        // If the search also has field terms, split a pattern such as a.*b into the phrases "a" and "b" instead of
+        // suggesting LogQL. The phrases match in any order, but the field terms stay exact, whereas a LogQL selector
+        // can only approximate them.
         if ((fields.Count > 0 || queries.IsNarrowed) && patterns.TrueForAll(HasOnlyGaps))
             return Create($"{Reason} Search for its parts instead.", [.. terms.SelectMany(SplitAtGaps)]);
         var query = await queries.CreateAsync(fields, string.Join(' ', texts.Select(CreateStage)));

@@ -20,8 +20,8 @@ internal sealed class ServiceCorrection(IFilterEvidence evidence)
             services ??= await evidence.ListServicesAsync();
             var correction = term.Name == "service"
                 ? CorrectService(term.Value, services) : CorrectProject(term.Value, services);
-            // Make no correction if the term matches a line, because the list lacks former names and services older
-            // than a day.
+            // Make no correction if the term matches a line. The name may be valid although it is not listed, because
+            // the list of services lacks former names and services older than a day.
             if (correction is null || await evidence.FindLineAsync(text) is not null) continue;
             return new FilterAdvice(
                 FilterAdvice.Name, correction.Reason,

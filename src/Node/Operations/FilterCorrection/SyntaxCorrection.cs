@@ -11,7 +11,8 @@ internal static partial class SyntaxCorrection
     public static FilterAdvice? Correct(string filter, bool foundNothing)
     {
         var reasons = new List<string>();
-        // Correct a\|b even if lines were found: it still matches the last word, so the result looks complete.
+        // Correct a\|b even if lines were found. It searches for "a\" or "b", so it finds the lines with b, and the
+        // result looks complete.
         Replace(GrepAlternative(), "|", @"Write a|b for either word: in a\|b, the backslash is searched as text.");
         if (foundNothing)
         {

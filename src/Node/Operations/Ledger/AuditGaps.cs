@@ -9,7 +9,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>Finds the stopped and copied nodes whose lines an audit cannot compare. Pure.</summary>
+/// <summary>Finds the nodes whose lines an audit cannot compare: stopped nodes, and nodes that share their identity
+/// with a copy of themselves. Pure.</summary>
 internal static class AuditGaps
 {
     private static readonly string[] CopyCodes =

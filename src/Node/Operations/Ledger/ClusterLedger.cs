@@ -65,8 +65,8 @@ internal sealed class ClusterLedger(Participation cluster)
         }
 
         var silent = second.Ledgers.Writers.Select(row => row.Node ?? "").Except(second.Ledgers.Nodes);
-        // A report by tenant is used for comparison with the endpoint's own numbers, so it must name each node that it
-        // lacks.
+        // Users compare the totals by tenant with the endpoint's own counts, so that report must also name each
+        // departed node for which the writers have no totals.
         var isByTenant = by == LedgerGrouping.Tenant;
         var expected = isByTenant ? Inventory?.ListDeparted(first.Since) : null;
         var departed = DepartedLines.Sum(

@@ -6,16 +6,17 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Ledger;
 
-/// <summary>The part of the fleet's ledger that comes from the last reports of departed hosts.</summary>
+/// <summary>The part of the fleet's ledger that comes from the last reports of departed hosts, which are hosts that
+/// have stopped, gone missing or been revoked.</summary>
 /// <param name="Names">The names of the hosts that have rows, by id.</param>
-/// <param name="Gaps">Why lines of these hosts may be left out.</param>
+/// <param name="Gaps">Messages that say why lines of these hosts may be left out.</param>
 internal sealed record DepartedLines(
     IReadOnlyList<LedgerBalance> Rows, IReadOnlyDictionary<string, string> Names, IReadOnlyList<string> Gaps)
 {
     private enum Gap { Truncated, WholeDays, NoTenants, NoTotals }
 
-    /// <summary>The row key that replaces the source or destination, and also the tenant if the totals are not by
-    /// tenant.</summary>
+    /// <summary>The key of the row for departed hosts in a ledger that is grouped by source or destination, because
+    /// their reports name neither. In a ledger by tenant, it is used for the reports that name no tenants.</summary>
     public const string Key = "(departed hosts)";
 
     /// <param name="departed">The last reports of departed hosts, with the latest departure first.</param>

@@ -25,8 +25,8 @@ internal sealed record LedgerAnswer(
 /// <summary>How much of one signal was read, for the key and node of a row.</summary>
 internal sealed record SignalRead(string? Key, string? Node, string Signal, long Count);
 
-/// <summary><c>/api/v1/ledger</c>: every line read is delivered, waiting, dropped by a rule, a dead letter or
-/// discarded.</summary>
+/// <summary><c>/api/v1/ledger</c>: how many lines all nodes have read, and how many of them are delivered, in the
+/// backlog or the broker, dropped, dead letters or discarded.</summary>
 internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/ledger", AnswerAsync);

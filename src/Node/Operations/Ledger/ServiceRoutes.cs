@@ -20,7 +20,8 @@ internal sealed record ServiceVolume(string Name, string Label, long Lines, long
 /// <param name="More">The number of services that are not listed.</param>
 internal sealed record ServicesAnswer(DateTimeOffset Since, IReadOnlyList<ServiceVolume> Services, int More);
 
-/// <summary><c>/api/v1/services</c>: lines and errors of each service in the last hour, on all nodes.</summary>
+/// <summary><c>/api/v1/services</c>: the numbers of lines and errors of each service, on all nodes. They cover the
+/// current clock hour and the one before it.</summary>
 internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
     private const int ServicesMax = 100;

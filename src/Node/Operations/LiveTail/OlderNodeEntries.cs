@@ -5,8 +5,9 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.LiveTail;
 
-/// <summary>Joins the lines of nodes of 0.4.0 and older, for one tail. Such a node sends only matching lines, so they
-/// are joined only if the filter passes all lines of their stream.</summary>
+/// <summary>Joins lines into entries, for one live tail, if they come from a node of 0.4.0 or older, which does not
+/// join them itself. Such a node sends only the lines that match the filter, so lines are joined only if the filter
+/// passes every line of their stream.</summary>
 internal sealed class OlderNodeEntries(LogFilter filter)
 {
     private const int SourcesMax = 10_000;

@@ -5,8 +5,9 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.LiveTail;
 
-/// <summary>Reads the events of a live tail for a command. In a terminal it reconnects after a failure. In a pipe it
-/// ends with the connection, so that a script notices the gap.</summary>
+/// <summary>Reads the events of a live tail for a command. In a terminal it reconnects after a failure, unless the node
+/// has ended the tail to make room for another. In a pipe it ends with the connection, so that a script notices the
+/// gap.</summary>
 /// <param name="take">Gets each line, and the name of its node.</param>
 internal sealed class TailEvents(AdminClient client, string filter, Action<JsonElement, string> take)
 {

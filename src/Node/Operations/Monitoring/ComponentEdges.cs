@@ -5,8 +5,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Monitoring;
 
-/// <summary>Lists the edges of the component graph: the sender, the receiver and the signal. References are not enough,
-/// because a source also refers to the <c>loki.relabel</c> whose rules it uses.</summary>
+/// <summary>Lists the edges along which data flows between components: the sender, the receiver and the signal. The
+/// references between components do not show the flow, because a source also refers to a <c>loki.relabel</c> only to
+/// use its rules.</summary>
 internal static class ComponentEdges
 {
     public static void Write(Utf8JsonWriter json, IReadOnlyList<ComponentState> components)

@@ -4,7 +4,8 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary><c>weir lanes accept</c> tells Weir to trust an endpoint's changed or unverified response.</summary>
+/// <summary><c>weir lanes accept</c> tells Weir to trust an endpoint's success response. Weir distrusts a response that
+/// has changed, or that an invalid test request gets too, because another server may be answering.</summary>
 internal static class AcceptCommand
 {
     private const string Question = "If another site is answering, the lane's data will be lost. Accept its response?";

@@ -71,7 +71,8 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             ? handle(context, view, parts) : ClusterRoutes.UnknownAsync(context, id, roster);
     }
 
-    /// <summary>Discards a lane's backlog. Without <c>force</c>, the lane must be orphaned on every node, because nodes
+    /// <summary>Discards a lane's backlog. Unless the request has <c>force</c> or <c>set_aside</c>, the lane must be
+    /// orphaned, which means that its endpoint is no longer configured. That is checked for every node, because nodes
     /// can get a new configuration at different times.</summary>
     private async Task DiscardAsync(HttpContext context, ClusterView view, List<LaneView> parts)
     {
@@ -165,8 +166,8 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             if (!isAll) move.Tenant = key.Tenant;
             return new Request { MoveLane = move };
         }, context.RequestAborted);
-        // Record the move for hosts that are offline now. Placeholder names are skipped, because they do not identify
-        // one endpoint.
+        // Record the move for hosts that are offline now. Lanes with a placeholder as their endpoint, such as @writers
+        // or @unrouted, are skipped, because a placeholder does not identify one endpoint.
         if (!isConfigured && lane.Key is { Endpoint: ['@', ..] and not LaneKey.Unrouted, IsUnassigned: false })
         {
             var moved = new BacklogMoved { From = lane.Key.Endpoint, To = target.Hidden };

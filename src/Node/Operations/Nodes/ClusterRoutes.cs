@@ -16,7 +16,9 @@ internal sealed record WriterRebalanced(string Node, int GivenBack, string Error
 /// from a node of release 0.11.0 or earlier.</param>
 internal sealed record LanePaused(string Lane, bool IsPaused, IReadOnlyList<string>? UnreachedWriters = null);
 
-/// <param name="Nodes">The names of the nodes that retry immediately. The others had nothing to retry.</param>
+/// <summary>The response to a lane's <c>retry</c> or <c>accept</c> request.</summary>
+/// <param name="Nodes">The names of the nodes that retry immediately, or that have accepted the endpoint's response.
+/// The others had nothing to retry or accept.</param>
 /// <param name="Errors">One error for each node where the request failed.</param>
 internal sealed record LaneRetried(string Lane, IReadOnlyList<string> Nodes, IReadOnlyList<string> Errors);
 
@@ -101,7 +103,8 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         var nodes = LanesOf(id, roster).Select(lane => lane.Node).Distinct().ToList();
         var isListed = nodes.Count > 0;
 
-        // Ask all writers too, because the warning about an endpoint remains after its idle lanes are gone.
+        // Send an accept request to all writers, even those that do not list the lane. A writer keeps its warning about
+        // an endpoint's response after it has removed the endpoint's idle lanes.
         if (acceptsAnswer)
             nodes = [.. nodes.Union(roster.Running.Where(node => node.IsWriter).Select(node => node.Id))];
         var retry = new RetryLane { Lane = id, AcceptsAnswer = acceptsAnswer };

@@ -23,7 +23,8 @@ internal static class DrainCommand
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
-            // Read the cluster first, because the node that answers may be the one that is drained.
+            // Read the cluster's state before the drain, because the node that answers this command may be the one that
+            // stops.
             var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
             var names = AdminClient.NamesOf(cluster.Members);
             var wanted = parsed.GetValue(node);

@@ -31,7 +31,7 @@ internal static class LanesCommand
                 Print(cluster.Lanes, cluster.Members, client.Screen);
                 PrintOmitted(cluster, client.Screen);
                 if (client.Screen.Width is not null) PrintStorms(cluster, client.Screen);
-                // Explain the column only on a terminal, because scripts read each output line as a lane.
+                // Explain the column "waiting" only on a terminal, because scripts read each output line as a lane.
                 if (client.Screen.Width is not null && cluster.Lanes.Any(lane => lane.BacklogFragments > 0))
                     ExplainWaiting(entries: null, client.Screen);
             }
@@ -53,7 +53,8 @@ internal static class LanesCommand
     public static void Print(IEnumerable<LaneView> lanes, IReadOnlyList<MemberView> members, Screen screen)
     {
         var names = AdminClient.NamesOf(members);
-        // Use the clock of the answering node: its own LastSeen is the latest.
+        // Take the current time from the node that answered, not from this machine. That node's own LastSeen is the
+        // latest of all members.
         var now = members.Select(member => member.LastSeen).DefaultIfEmpty().Max();
         var table = new TextTable(
             new Column("lane") { IsWhole = true }, "node", new Column("destination") { LeftOut = 5 },

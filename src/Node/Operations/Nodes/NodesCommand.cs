@@ -46,7 +46,8 @@ internal static class NodesCommand
     public static void Print(IReadOnlyList<MemberView> members, Screen screen, bool listsAll = false)
     {
         var names = AdminClient.NamesOf(members);
-        // Use the clock of the answering node: its own LastSeen is the latest.
+        // Take the current time from the node that answered, not from this machine. That node's own LastSeen is the
+        // latest of all members.
         var now = members.Select(member => member.LastSeen).DefaultIfEmpty().Max();
         var isPiped = screen.Width is null;
         var table = new TextTable(

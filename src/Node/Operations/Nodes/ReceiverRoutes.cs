@@ -9,11 +9,12 @@ using Weir.Routing.Delivery.Writers.Sending;
 namespace Weir.Node.Operations.Nodes;
 
 /// <param name="Problems">One for each endpoint that accepts an invalid request, except those that delivery has already
-/// reported.</param>
+/// reported or that an operator has told Weir to trust.</param>
 internal sealed record ReceiversAnswer(IReadOnlyList<Problem> Problems);
 
-/// <summary>Tests every URL to which this node pushes over HTTP, for <c>weir doctor</c>. Delivery itself never tests a
-/// URL that answers 204.</summary>
+/// <summary>Sends an invalid request to the URLs to which this node pushes over HTTP, for <c>weir doctor</c>. A real
+/// receiver rejects it, so a success means that another server may be answering. Delivery has the same test, but skips
+/// it for a URL that always answers 204.</summary>
 internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
 {
     public const string Route = "/api/v1/receivers/test";

@@ -103,8 +103,8 @@ internal sealed class PageRoutes : IAdminRoutes
         var root = GetRoot(context);
         var access = RequestCredentials.IsClusterToken(RequestCredentials.GetBearer(request)) ? "assigned"
             : listener.IsUnrestricted ? "unrestricted" : "restricted";
-        // A plain nginx proxy_pass adds no header, but uses HTTP/1.0. It also changes Host, which the web UI compares
-        // with its own address.
+        // The web UI detects a proxy by comparing this host with the address in the browser. A plain nginx proxy_pass
+        // adds no proxy header, but it uses HTTP/1.0 and changes Host, and either reveals it.
         var isForwarded = ProxyHeaders.Any(request.Headers.ContainsKey) || HttpProtocol.IsHttp10(request.Protocol);
         var directHost = isForwarded ? "" : WebUtility.HtmlEncode(request.Headers.Host.ToString());
         return Encoding.UTF8.GetBytes(new StringBuilder(Encoding.UTF8.GetString(start))

@@ -34,7 +34,8 @@ internal sealed class FilePatterns(LogInput input, LogFilter filter, Cancellatio
         return new PatternReport(_counter.Table, Basis);
     }
 
-    /// <summary>Prints a line for each input line. Call it after <see cref="Group"/>.</summary>
+    /// <summary>Prints one line for each input line: the id of its pattern, "other" if it has none, or "-" if the
+    /// filter excludes it. Call it after <see cref="Group"/>.</summary>
     public void PrintIds(TextWriter output)
     {
         var ids = new StringBuilder();

@@ -6,12 +6,13 @@ namespace Weir.Node.Operations.Patterns;
 /// <summary>Recognises the format of a file by its first bytes.</summary>
 internal static class FileSignatures
 {
-    /// <summary>One block of a tar archive.</summary>
+    /// <summary>The number of first bytes that are examined. It is the size of a tar header, whose signature begins at
+    /// byte 257.</summary>
     public const int HeadBytes = 512;
 
     private const int TarMagicOffset = 257;
 
-    /// <returns>Null: it is not compressed in a format that Weir reads.</returns>
+    /// <returns>Null if the file is not compressed in a format that Weir reads.</returns>
     public static CompressionFormat? FindCompression(ReadOnlySpan<byte> head) => head switch
     {
         [0x1f, 0x8b, ..] => CompressionFormat.Gzip,

@@ -43,8 +43,8 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
     /// <summary>Whether the counts of a live sample are scaled up to the stored period.</summary>
     protected abstract bool Extrapolates { get; }
 
-    /// <summary>The nodes whose lines reach no store. If a writer's store is the hosts' endpoint, their lines count as
-    /// stored.</summary>
+    /// <summary>The nodes whose lines are wholly or partly missing from the stores. If the hosts push to a writer's
+    /// embedded store, a node that stores no lines itself is not listed, because the writer has them.</summary>
     protected List<Member> Uncovered => _hasCentralStore ? _bypassed : [.. _unstored.UnionBy(_bypassed, one => one.Id)];
 
     /// <summary>The nodes that have an embedded store which some lines bypass, so that a result from it can look
@@ -60,7 +60,8 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
 
     protected static double ToSeconds(long nanoseconds) => (double)nanoseconds / UnixNanoseconds.PerSecond;
 
-    /// <returns>Null if the answer is malformed, or has no groups.</returns>
+    /// <returns>Null if the answer is malformed, or lacks the field with the patterns or errors. An empty list is a
+    /// valid answer.</returns>
     protected abstract GroupCoverage? FindCoverage(SearchPart answer, bool isSample);
 
     /// <summary>Merges a valid answer. Called for one node at a time.</summary>

@@ -10,7 +10,8 @@ namespace Weir.Node.Operations.Patterns;
 internal sealed class FleetPatterns(Participation cluster, GroupingRequest request, TimeProvider time)
     : FleetGrouping(cluster, request, time)
 {
-    /// <summary>The part of the preceding period that must be stored for a comparison.</summary>
+    /// <summary>To mark patterns as new or growing, their counts are compared with those of the preceding period. The
+    /// stores must cover at least this share of that period.</summary>
     private const double ComparedShareMin = 0.1;
 
     private readonly PatternTable _table = new();

@@ -10,7 +10,7 @@ namespace Weir.Node.Operations.Patterns;
 /// <summary>A pattern as the API shows it.</summary>
 /// <param name="Expression">An RE2 expression that matches all lines of the pattern.</param>
 /// <param name="Share">The pattern's share of all bytes, from 0 to 1.</param>
-/// <param name="Trend">Stored lines in equal parts of the period.</param>
+/// <param name="Trend">A histogram of the stored lines over time. Its buckets divide the period equally.</param>
 /// <param name="Change">"new", "growing" or "".</param>
 internal sealed record PatternAnswer(
     string Id, string Template, string Expression, long Lines, long Bytes, double Share, double LinesPerSecond,
@@ -99,11 +99,12 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
 
     private string GetChange(Pattern pattern)
     {
-        // The trend holds stored lines only, and a live sample has no past to compare with.
+        // Compare only the stored lines, which the trend counts. Lines from a live sample have no earlier counts to
+        // compare with.
         var lines = pattern.Trend.Sum(count => (double)count);
         if (previousSeconds == 0 || lines == 0) return "";
-        // A pattern is new only if it has more lines than "other" had before, because its earlier lines may be counted
-        // there.
+        // The earlier lines of a pattern may have been counted in the row "other". So a pattern without earlier lines
+        // is new only if it now has more lines than "other" had in the preceding period.
         if (pattern.PreviousLines == 0) return lines > table.Other.PreviousLines ? "new" : "";
         return lines >= GrowingLinesMin
             && lines / basis.Seconds >= GrowthFactorMin * (pattern.PreviousLines / previousSeconds) ? "growing" : "";

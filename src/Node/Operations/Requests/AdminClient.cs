@@ -176,8 +176,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 };
             }
 
-            // Add the caller's options to suggested commands, except in a 403, where commands only describe a token's
-            // rights.
+            // Add the caller's options, such as --addr, to the commands that the error text suggests. A 403 is left
+            // unchanged, because it names commands only to describe what a token may do.
             if (answer.StatusCode != HttpStatusCode.Forbidden)
             {
                 var commands = ErrorResponse.FindCommands(answer) ?? OlderResponses.ListCommands(text);

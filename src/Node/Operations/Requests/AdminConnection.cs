@@ -39,7 +39,7 @@ internal static class AdminConnection
     {
         var handler = Dialer.CreateHandler();
         handler.UseProxy = !hasLocalToken; // the local token must not leave this host
-        handler.AllowAutoRedirect = !hasPassword; // a redirect drops Authorization but would forward the token header
+        handler.AllowAutoRedirect = !hasPassword; // a redirect drops Authorization but would leak the token header
         return handler;
     }
 }

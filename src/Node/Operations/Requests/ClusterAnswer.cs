@@ -11,7 +11,7 @@ internal sealed record ClusterAnswer(
     string Node, IReadOnlyList<MemberView> Members, IReadOnlyList<ShardView> Shards, IReadOnlyList<LaneView> Lanes,
     BrokerView? Broker, DeadLettersView DeadLetters)
 {
-    /// <summary>The nodes whose lanes are not included.</summary>
+    /// <summary>Messages that say which nodes' lanes are not included, and why.</summary>
     public IReadOnlyList<string> Missing { get; init; } = [];
 
     /// <summary>Counts of the rows that a brief response omits. Null if the response is complete.</summary>

@@ -6,8 +6,8 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>Collects the states of a fleet's nodes with all their lanes, including the lanes that writers have
-/// configured, to list the tenants.</summary>
+/// <summary>Collects the states of a fleet's nodes with their complete lists of lanes, from which the tenants are
+/// listed. Another writer also reports an idle lane for each tenant that its endpoints configure.</summary>
 internal static class FleetLanes
 {
     /// <summary>The maximum number of nodes that are asked for all their lanes. Each answer can be megabytes

@@ -82,8 +82,8 @@ internal static class NodeAnswers
             ]);
     }
 
-    /// <summary>Names the nodes whose counts are missing from a sum. Without a broker, no other node has them.
-    /// </summary>
+    /// <summary>Returns messages that name the absent nodes whose counts are missing from a sum. In a fleet without a
+    /// broker, no other node has the current counts of an absent node.</summary>
     /// <param name="reported">The hosts whose last report is in the sum, by id.</param>
     public static IEnumerable<string> DescribeAbsent(
         Participation cluster, IReadOnlyDictionary<string, string>? reported = null)

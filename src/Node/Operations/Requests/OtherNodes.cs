@@ -4,8 +4,9 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Requests;
 
-/// <summary>The other systemd units that run Weir on this host. A command without <c>--addr</c> names them, and a check
-/// includes them, so that one healthy node does not hide a broken one.</summary>
+/// <summary>The other systemd units that run Weir on this host. A command without <c>--addr</c> prints their names, and
+/// <c>weir status</c> and <c>weir doctor</c> can check them too, so that one healthy node does not hide a broken
+/// one.</summary>
 internal sealed class OtherNodes(IReadOnlyList<ServiceUnit> units)
 {
     public static OtherNodes None { get; } = new([]);

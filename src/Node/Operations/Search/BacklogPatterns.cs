@@ -6,14 +6,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Adds the lines that wait in the spool to a scan for patterns. After a burst, they are neither stored nor
-/// in a live sample.</summary>
+/// <summary>Adds the lines of the spool's backlog to a scan for patterns. Otherwise the lines of a recent burst would
+/// be missed, because they have not reached a store yet, and a live sample sees only new lines.</summary>
 /// <param name="copiedFrom">The time from which the local copy already has the backlog's lines, in Unix
 /// nanoseconds.</param>
 internal sealed class BacklogPatterns(ISpool spool, NodeDelivery delivery, PatternScan patterns, long copiedFrom)
 {
-    // The backlog is scanned only from this compressed size and age on, or in a storm. Otherwise a live sample shows
-    // the volume better.
+    // The backlog is scanned only if a lane has a log storm, or a backlog of at least this compressed size and this
+    // age. Otherwise a live sample shows the volume better.
     private const long BytesMin = 64 * 1024;
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(2);
 

@@ -7,8 +7,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>How long the local copy keeps lines. A reduction to a value in minutes takes effect only after a day,
-/// because people write <c>3m</c> for three months and would lose their history.</summary>
+/// <summary>How long the local copy keeps lines. People write <c>3m</c> for three months, and would lose their history.
+/// So a reduction to less than a day that is written in minutes takes effect only after a day, if the store has lines
+/// that are older than a day.</summary>
 /// <param name="Age">The configured retention.</param>
 /// <param name="Former">The earlier retention, which applies until <paramref name="AppliesAt"/>.</param>
 /// <seealso href="docs/formats/store-retention.md"/>
@@ -44,8 +45,8 @@ internal sealed partial record CopyRetention(
         return next;
     }
 
-    /// <summary>Deletes the recorded retention. Called for a run without one, so that any later retention counts as a
-    /// reduction.</summary>
+    /// <summary>Deletes the recorded retention. Called when the node runs with a store but without <c>--store.copy</c>,
+    /// so that a retention that is set later counts as a reduction.</summary>
     public static void Forget(string folder) => File.Delete(Path.Combine(folder, FileName));
 
     private static CopyRetention? Load(string path)

@@ -8,9 +8,10 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>One search for the entries of matching lines. It finds matches, fetches the lines around them and joins
-/// both, in rounds, because many matches may belong to one entry.</summary>
-/// <param name="search">Its limit counts entries.</param>
+/// <summary>One search that returns the whole entry of each matching line, such as its stack trace. It finds matching
+/// lines, fetches the lines around them, and joins both into entries. Many matches may belong to one entry, so it can
+/// take several rounds to reach the limit.</summary>
+/// <param name="search">The request. Its limit counts entries, not lines.</param>
 internal sealed class EntrySearch(FleetSearch fleet, SearchLines search, TimeProvider time)
 {
     private const int RoundsMax = 8;
@@ -71,7 +72,8 @@ internal sealed class EntrySearch(FleetSearch fleet, SearchLines search, TimePro
     {
         var matcher = new FilterMatcher(_filter);
         var entries = FoundEntries.Join(matches, near.Lines, search.IsForward);
-        // If even the nearest entry is incomplete, return the fetched part instead of nothing.
+        // If the fetched lines were cut off at their limit, stop before an entry that may be incomplete. But if even
+        // the first entry may be incomplete, return the fetched parts instead of nothing.
         var stopsAtEdge = near.IsFull && entries.Length > 0 && !entries[0].MayCross(near.Edge, search.IsForward);
         foreach (var (i, entry) in entries.Index())
         {

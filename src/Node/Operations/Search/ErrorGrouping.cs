@@ -13,8 +13,9 @@ namespace Weir.Node.Operations.Search;
 /// <summary>The entries of one kind of error on one node. Nodes exchange it as JSON.</summary>
 internal sealed class ErrorKind
 {
-    /// <summary>The longest time span of a kind's entries that counts as a first read of old lines. Over a longer span,
-    /// old times in the text mean that the program's clock is wrong.</summary>
+    /// <summary>Entries with old times in their text count as old errors only if their timestamps span less than this,
+    /// as when Weir reads an existing file for the first time. If such entries keep arriving for longer, the program's
+    /// clock is wrong.</summary>
     private const long FirstReadMax = 300 * UnixNanoseconds.PerSecond;
 
     public string Id { get; set; } = "";
@@ -30,15 +31,17 @@ internal sealed class ErrorKind
     /// <see cref="ServiceName.FindFormer"/>.</summary>
     public string? FormerService { get; set; }
 
-    /// <summary>From <see cref="ServiceIdentity.FindFormerWorkload"/>, for the latest entry.</summary>
+    /// <summary>The name that earlier releases gave to the Kubernetes workload of the latest entry. Null outside
+    /// Kubernetes, or if the name is unchanged. See <see cref="ServiceIdentity.FindFormerWorkload"/>.</summary>
     public string? FormerWorkload { get; set; }
 
     /// <summary>The message's words, from <see cref="Wording.Format"/>. Null if the kind must not be merged with
     /// others.</summary>
     public string? Words { get; set; }
 
-    /// <summary>The error's cause and path kind, as <see cref="Wording.FormatMarks"/> serialises them. Null if it has
-    /// neither.</summary>
+    /// <summary>The hashes <see cref="Wording.Cause"/> (for a system error text such as "permission denied") and
+    /// <see cref="Wording.PathKind"/> (for a file path that may contain spaces), as <see cref="Wording.FormatMarks"/>
+    /// serialises them. Null if the message has neither.</summary>
     public string? Marks { get; set; }
 
     public string Tenant { get; set; } = "";
@@ -52,8 +55,8 @@ internal sealed class ErrorKind
     /// <summary>The service's Compose project or namespace. Null if unknown, and from a node before 0.9.0.</summary>
     public ServiceScope? Scope { get; set; }
 
-    /// <summary>Whether the entries match the filter's id only through their family or the id of an earlier
-    /// release.</summary>
+    /// <summary>Whether the id in the filter's <c>error_kind=ID</c> is not this kind's own, and matches only as the id
+    /// from an earlier release, or as the id of its family, a broader group of similar errors.</summary>
     public bool IsRelated { get; set; }
 
     public string Title { get; set; } = "";
@@ -67,10 +70,11 @@ internal sealed class ErrorKind
     /// <summary>Entries before the period.</summary>
     public long PreviousCount { get; set; }
 
-    /// <summary>The part of <see cref="PreviousCount"/> that is too old for the comparison with the period.</summary>
+    /// <summary>The part of <see cref="PreviousCount"/> from before <see cref="ErrorGrouping.GetComparisonStart"/>.
+    /// These entries are too old to be used for deciding whether the error is growing.</summary>
     public long OlderCount { get; set; }
 
-    /// <summary>Stored entries in equal parts of the period.</summary>
+    /// <summary>A histogram of the stored entries over time. Its buckets divide the period equally.</summary>
     public long[] Trend { get; set; } = new long[PatternScan.TrendBuckets];
 
     /// <summary>The time of the first entry, in Unix nanoseconds. <see cref="Last"/> has the same unit.</summary>
@@ -88,10 +92,11 @@ internal sealed class ErrorKind
     /// <summary>Whether the error occurred long before Weir read it.</summary>
     internal bool IsOld => WrittenAt > 0 && Last - First < FirstReadMax;
 
-    /// <summary>The file of the latest entry, if the service is only a job such as <c>varlogs</c>.</summary>
+    /// <summary>The file of the latest entry. Set only if the service is named after its <c>job</c> label, such as
+    /// <c>varlogs</c>, or has no name.</summary>
     public string? File { get; set; }
 
-    /// <summary>The host label of <see cref="File"/>. It may be empty.</summary>
+    /// <summary>The host that has <see cref="File"/>, from the stream's labels. It may be empty.</summary>
     public string? Host { get; set; }
 
     /// <summary>Entry counts by host label, which may be empty. Filled only if the filter names this kind.</summary>
@@ -131,8 +136,8 @@ internal sealed class ErrorKind
         WrittenAt = hasCurrent || writtenAt <= 0 ? 0 : Math.Max(WrittenAt, writtenAt);
     }
 
-    /// <summary>Records an entry's scope. If entries name their scope in different ways, its filter is cleared, because
-    /// no single term selects them all.</summary>
+    /// <summary>Records an entry's Compose project or namespace. If the entries of this kind need different search
+    /// terms for it, <see cref="ServiceScope.Filter"/> is cleared, because no single term selects them all.</summary>
     public void AddScope(ServiceScope? scope)
     {
         Scope ??= scope;
@@ -146,7 +151,8 @@ internal sealed class ErrorKind
     }
 }
 
-/// <summary>Identifies a row of errors. Services of the same name share their ids.</summary>
+/// <summary>Identifies a row in the list of errors. The error's id is not enough, because an error has the same id in
+/// all services of the same name, even in different tenants, Compose projects or namespaces.</summary>
 internal readonly record struct ErrorKey(string Tenant, string? Scope, string? DisplayName, string Id, bool IsRelated);
 
 /// <summary>The labels of an entry that determine which deploys concern it. A missing label is an empty
@@ -172,8 +178,9 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
 
     public const int HostsMax = 100;
 
-    /// <summary>The maximum number of rows of one kind, across tenants and scopes, that include an entry of up to 64
-    /// KiB.</summary>
+    /// <summary>The maximum number of rows that include their latest entry, which has up to 64 KiB. A request for one
+    /// kind of error can have several rows, such as one for each tenant and each Compose project or
+    /// namespace.</summary>
     private const int DetailsMax = 10;
 
     /// <summary>The maximum number of kinds that are counted, about 15 MB. A lower limit per service keeps one service
@@ -213,8 +220,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         var earlier = query with { ErrorDetail = ErrorDetail.Totals };
         Visit(query with { ErrorDetail = ErrorDetail.Times }, Add);
         Visit(earlier with { From = comparedFrom, To = query.From }, Add);
-        // The oldest history ignores the filter's words. They do not affect whether a kind is new, and testing them
-        // would decode every block.
+        // Count the errors before the comparison span without testing the filter's words, unless the filter names one
+        // kind. The words do not affect whether a kind is new, and testing them would decode every block.
         Visit(earlier with { From = 0, To = comparedFrom, IgnoresText = !HasDetails }, Add);
         foreach (var kind in HasDetails ? ListDetailed(_kinds.Values) : [])
         {
@@ -307,7 +314,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     private static List<ErrorKind> ListDetailed(IEnumerable<ErrorKind> kinds) =>
         [.. kinds.OrderBy(row => row.IsRelated).ThenByDescending(row => row.Last).Take(DetailsMax)];
 
-    /// <summary>Whether the entry is too old for the comparison with the period.</summary>
+    /// <summary>Whether the entry is older than the earlier time span that the period is compared with. See
+    /// <see cref="GetComparisonStart"/>.</summary>
     private bool IsOlder(ErrorEntry error) =>
         request.SampleSeconds == 0 && Math.Max(0, error.Timestamp) < GetComparisonStart(query.From, query.To);
 
@@ -318,8 +326,9 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         latest.Level = error.Level;
     }
 
-    /// <summary>Returns the row for an error, or null at a limit. An id in the filter can name a kind, a family or
-    /// both, so both get rows, and the merging node chooses.</summary>
+    /// <summary>Returns the row for an error, or null if a limit on the number of kinds is reached. An id in the filter
+    /// can name a kind, a family (a broader group of similar errors) or both. Each gets its own row, and the node that
+    /// merges the answers chooses between them.</summary>
     private ErrorKind? FindOrCreate(ErrorEntry error)
     {
         var tenant = error.Origin.Tenant;
@@ -329,9 +338,10 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         if (_kinds.TryGetValue(key, out var known)) return known;
         if (HasDetails) return TryCreate(error, key, wording: null);
 
-        // Variable words such as user names are masked, so that they do not use up the service's kinds. The merging
-        // node combines rows created before that. Old entries do not add evidence, because variants that gather over
-        // weeks need not be data.
+        // Mask variable words such as user names, so that their variants do not use up the service's limit of kinds.
+        // Rows that were created before a word was recognised as variable are combined by the node that merges the
+        // answers. Old entries are not used to recognise such words, because variants that gather over weeks may be
+        // different errors.
         var scope = DataWords.GetScope(tenant, error.Service);
         var wording = IsOlder(error)
             ? _data.Find(scope, error.Identity.Wording) : _data.Add(scope, error.Identity.Wording);

@@ -71,7 +71,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
     /// <returns>Null when a line is malformed.</returns>
     public List<FoundLine>? TryReadLines(Member node, SearchPart part, bool isForward, LabelSets labelSets)
     {
-        // A writer's store may be the endpoint of the hosts.
+        // A writer's lines may come from other nodes, because the hosts may push to the writer's embedded store.
         var origin = new LineOrigin("", 0) { Node = node.Id, IsSecondHand = node.IsWriter };
         var found = (part.Lines ?? [])
             .Select((line, i) => line?.TryRead(origin, isForward ? i : -i, labelSets)).ToList();

@@ -82,8 +82,9 @@ internal static class FoundEntries
         return entries;
     }
 
-    /// <summary>Returns the level that labels or metadata state. The text is parsed again later, so that one rule
-    /// applies to all nodes. A truncated line keeps its node's level, because only that node saw all of it.</summary>
+    /// <summary>Returns the level that the line's labels or metadata state, or null so that the caller detects it from
+    /// the text. This node's rules then apply to the lines of all nodes. A truncated line keeps the level that its own
+    /// node detected, because only that node saw the whole text.</summary>
     private static LineLevel? GetStatedLevel(FoundLine line) =>
         line.CutBytes > 0 ? line.Level : DetectedLevel.FindStated(line.Stream, line.Fields);
 

@@ -20,7 +20,8 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     private bool _hasMatches;
     private bool _hasEndpointStore;
 
-    /// <summary>The filter has <c>service=</c>, which needs <see cref="SearchPart.HasScopes"/>.</summary>
+    /// <summary>Whether the filter has <c>service=NAME</c> without a project or namespace. A node before 0.10.0 may not
+    /// find a Kubernetes workload by that name, which gets a note.</summary>
     public bool SelectsService { get; init; }
 
     public void Add(string node, SearchPart part)

@@ -16,8 +16,9 @@ namespace Weir.Node.Operations.Search;
 /// <param name="tenant">Only lines of this tenant are printed. Null for all tenants.</param>
 internal sealed class LineFollower(AdminClient client, LinePrinter printer, string? node, string? tenant)
 {
-    /// <summary>The delay before a search is repeated. A line that was read just before the tail began reaches the
-    /// spool after the usual batch_wait.</summary>
+    /// <summary>The delay before searching for the lines that were read just before the live tail began. The tail
+    /// misses them, and a search finds them only when they reach the spool, after <c>batch_wait</c> (1 s by
+    /// default).</summary>
     private static readonly TimeSpan StoredAfter = TimeSpan.FromMilliseconds(1200);
 
     /// <summary>Extra time that is searched before a gap, to cover the lines that were in transit when the connection

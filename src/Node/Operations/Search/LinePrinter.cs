@@ -29,7 +29,8 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
     /// </summary>
     public bool ReadsEntries { get; init; }
 
-    /// <summary>Finds out which services need their scope, before their first lines are printed.</summary>
+    /// <summary>Finds the service names that occur in several Compose projects or namespaces, so that even their first
+    /// lines are printed as SCOPE/NAME.</summary>
     public async Task LearnNamesAsync(IReadOnlyList<LineAnswer> lines, CancellationToken cancel)
     {
         if (isJson || client.Screen.Width is null) return;

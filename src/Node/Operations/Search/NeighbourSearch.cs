@@ -7,7 +7,8 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>The source of a found line, in a fleet.</summary>
+/// <summary>Identifies the source of a found line, such as one file or container, across the nodes and tenants of a
+/// fleet. Only lines of the same source are joined into an entry.</summary>
 /// <param name="Key">See <see cref="EntrySource"/>.</param>
 internal readonly record struct FleetSource(string Node, string Tenant, ulong Key)
 {
@@ -19,8 +20,8 @@ internal readonly record struct FleetSource(string Node, string Tenant, ulong Ke
 /// partly in a writer's store, so both are asked.</summary>
 internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, LabelSets labelSets)
 {
-    /// <summary>The maximum number of requests to an older node that cannot find neighbours itself. Its rate limit
-    /// allows a burst of 200.</summary>
+    /// <summary>The maximum number of requests that one search sends to each older node that cannot find the lines
+    /// around a match itself.</summary>
     private const int RangeRequestsMax = 64;
 
     private readonly Lock _gate = new();

@@ -17,7 +17,8 @@ internal sealed record PatternPart(
     IReadOnlyList<Pattern> Patterns, Pattern Other, StageEffect? Effect, long Oldest = long.MaxValue,
     bool IsCopy = false, double Scale = 1, IReadOnlyList<LinePath>? Paths = null, long WaitingLines = 0);
 
-/// <summary>One pass over lines for a <see cref="GroupLines"/> request: which lines it needs, and its result.</summary>
+/// <summary>Groups lines into patterns for one <see cref="GroupLines"/> request. The caller passes the lines that
+/// <see cref="Query"/> selects to <see cref="Visit"/>, and then calls <see cref="Complete"/>.</summary>
 internal sealed class PatternScan : IDisposable
 {
     public const int TrendBuckets = 24;

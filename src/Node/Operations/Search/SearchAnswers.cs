@@ -16,8 +16,8 @@ namespace Weir.Node.Operations.Search;
 /// <param name="Source">Its container, file or systemd unit; "" when no label names one.</param>
 /// <param name="IsContext">Whether the line is returned only as context for a matching line.</param>
 /// <param name="Entry">The id that all lines of an entry share. Null unless entries were requested.</param>
-/// <param name="Exception">The line that names the entry's exception. A search has it on the entry's first line, and a
-/// tail on the last line of each part.</param>
+/// <param name="Exception">The line that names the entry's exception. A search sets it on the entry's first line. A
+/// live tail can receive an entry in several parts, and sets it on the last line of each.</param>
 internal sealed record LineAnswer(
     string Timestamp, string Line, IReadOnlyDictionary<string, string> Labels, string Node, string NodeName = "",
     string Tenant = "", string State = "read", string Level = "", string Service = "",
@@ -41,11 +41,12 @@ internal sealed record LineAnswer(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Pod { get; init; }
 
-    /// <summary>The line's file. Set only if the service's name is just a job, such as <c>varlogs</c>.</summary>
+    /// <summary>The line's file. Set only if the service is named after its <c>job</c> label, such as <c>varlogs</c>,
+    /// or has no name.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? File { get; init; }
 
-    /// <summary>The host label of <see cref="File"/>.</summary>
+    /// <summary>The host that has <see cref="File"/>, from the stream's labels.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
 
@@ -134,11 +135,11 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
 /// <summary>One node's answer to a search.</summary>
 /// <param name="IsDone">False while the search is still running. The caller must then poll again.</param>
 /// <param name="Problem">Why the node could not search all its lines. Empty if it searched them all.</param>
-/// <param name="Levels">Lines by <see cref="LineLevel"/> and bucket.</param>
-/// <param name="Hosts">Lines by the host that their labels name.</param>
-/// <param name="HasOperators">False from an older node, which knows neither <see cref="LogFilter.HasOperators"/> nor
-/// the hosts of a request.</param>
-/// <param name="HasEntries">False from an older node, which cannot find the neighbours of lines.</param>
+/// <param name="Levels">The numbers of lines by <see cref="LineLevel"/> and time bucket.</param>
+/// <param name="Hosts">The numbers of lines by the host that their labels name.</param>
+/// <param name="HasOperators">False from an older node, which supports neither wildcards, alternatives and comparisons
+/// (<see cref="LogFilter.HasOperators"/>) nor a request that is limited to some hosts.</param>
+/// <param name="HasEntries">False from an older node, which cannot find the lines around a match.</param>
 /// <param name="HasErrorKinds">False from an older node, which reads <c>error_kind=ID</c> as a field.</param>
 /// <param name="Feed">Which lines reach the node's embedded store. Null if it has no store, and from an older
 /// node.</param>
@@ -147,7 +148,8 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
 /// otherwise 0.</param>
 /// <param name="BeginsLater">Whether all of the node's stored lines are newer than the period.</param>
 /// <param name="Gaps">The parts of the period that were not stored. Null from a node before 0.10.0.</param>
-/// <param name="HasScopes">False from a node before 0.10.0. See <see cref="LogFilter.HasScopedService"/>.</param>
+/// <param name="HasScopes">False from a node before 0.10.0, which does not support <c>service=SCOPE/NAME</c>. See
+/// <see cref="LogFilter.HasScopedService"/>.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,

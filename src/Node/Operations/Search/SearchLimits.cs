@@ -32,7 +32,7 @@ internal static class SearchLimits
     /// kept.</summary>
     public const int LabelsMax = 50;
 
-    /// <summary>The concurrency limit for line searches, and separately for counts. Together they use at most half the
-    /// cores, which leaves the rest to delivery.</summary>
+    /// <summary>The concurrency limit for line searches, and separately for counts, patterns and errors. With four or
+    /// more cores, they together use at most half, which leaves the rest to delivery.</summary>
     public static int RunningMax => Math.Max(1, Environment.ProcessorCount / 4);
 }

@@ -24,7 +24,7 @@ internal readonly partial record struct SearchTime(long Nanoseconds, SearchTimeK
     public const string Expected = "is neither a duration such as 15m or now-1h, nor a time such as today, "
         + "2026-01-31T08:00:00Z or a Unix timestamp";
 
-    /// <summary>The latest accepted time. Unix nanoseconds overflow in the year 2262.</summary>
+    /// <summary>Later times are clamped to this one, because Unix nanoseconds overflow in the year 2262.</summary>
     private static readonly DateTimeOffset TimeMax = new(2200, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;

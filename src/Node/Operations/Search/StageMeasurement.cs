@@ -42,8 +42,8 @@ internal sealed class StageMeasurement : IDisposable
     private (LabelSet? Labels, bool IsSelected) _stream;
     private long _lines, _bytes, _keptLines, _keptBytes, _errors, _outside;
 
-    /// <param name="filter">The user's filter. The stage ignores it, so lines outside the filter must be added
-    /// too.</param>
+    /// <param name="filter">The user's filter. In a real pipeline the stage would also get the lines that the filter
+    /// excludes, so the caller must pass those to <see cref="Add"/> too.</param>
     public StageMeasurement(ReductionStage stage, LogFilter filter, PatternCounter matches, TimeProvider time)
     {
         var events = new NodeEvents(new ProcessLog(TextWriter.Null, time), new MetricRegistry());

@@ -19,8 +19,9 @@ namespace Weir.Node.Operations.Search;
 /// <param name="IsBypassed">Whether some or all lines of the node's own sources do not reach the store.</param>
 internal sealed record StoreFeed(bool IsEndpoint, bool IsIdle, bool IsBypassed);
 
-/// <summary>Compares what a node sends with what its store gets. Old lines in a store prove nothing, because the
-/// endpoint may have been changed since.</summary>
+/// <summary>Determines from the current configuration which of the lines that a node sends reach its embedded store.
+/// That the store has lines does not prove that it still gets any, because the endpoint may have been changed
+/// since.</summary>
 internal sealed class StoreCoverage(
     LogStore store, bool isCopy, NodeDelivery delivery, OwnEndpoint own,
     Func<IReadOnlyList<ComponentState>> listComponents)
@@ -56,8 +57,9 @@ internal sealed class StoreCoverage(
         return sent.Where(source => forking.Contains(source.Key)).SelectMany(source => source).Except(services).Any();
     }
 
-    /// <summary>Finds the components whose lines can reach another destination without reaching the store. For the
-    /// others, a service that the store lacks has only been renamed.</summary>
+    /// <summary>Finds the components whose lines can reach another destination but be dropped on their way to the
+    /// store. Only their services need to be looked up in the store. If the store lacks a service of any other
+    /// component, a stage has merely renamed it.</summary>
     private static HashSet<string> FindForking(IReadOnlyList<ComponentState> components, HashSet<string> stored)
     {
         var senders = ComponentEdges.List(components).Where(edge => edge.Signal == SignalNames.Lines)
