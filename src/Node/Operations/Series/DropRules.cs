@@ -10,9 +10,9 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Series;
 
-/// <summary>Writes the rule that drops some metrics, once for each place that needs it.</summary>
-/// <remarks>A rule always drops whole series. Removing a label that tells series apart would make duplicates.
-/// </remarks>
+/// <summary>Generates the relabel rules that <c>weir series --drop</c> suggests, one for each place in the nodes'
+/// configurations that needs a rule.</summary>
+/// <remarks>A rule always drops whole series. Removing a label that tells series apart would make duplicates.</remarks>
 internal sealed class DropRules(SeriesQuery query)
 {
     public static readonly SuggestedCommand Apply = new("weir config apply FOLDER");
@@ -98,7 +98,8 @@ internal sealed class DropRules(SeriesQuery query)
         places[key].Add(name);
     }
 
-    /// <summary>Adds the buckets, sums and counts of histograms that the expression matches only by name.</summary>
+    /// <summary>Extends the expression to the <c>_bucket</c>, <c>_sum</c> and <c>_count</c> series of these histograms
+    /// and summaries. For example, <c>latency</c> becomes <c>latency(_bucket|_sum|_count)?</c>.</summary>
     private static string Extend(string expression, SortedSet<string> families)
     {
         if (families.Count == 0) return expression;

@@ -19,7 +19,7 @@ internal sealed class FleetObservation(
 
     private double Seconds => Math.Round(time.GetElapsedTime(_started).TotalSeconds, 1);
 
-    /// <param name="take">Gets the result of one node at a time.</param>
+    /// <param name="take">Called with the result of each node that finishes. The calls never overlap.</param>
     public async Task<SeriesBasis> RunAsync(
         Action<Member, string, SeriesPart> take, Func<SeriesProgress, Task> report, CancellationToken cancel)
     {

@@ -27,9 +27,10 @@ internal static class RulePlaces
                 FreeLabel = FindFreeLabel(components),
                 IsDropping = destination.Component is RemoteWriteComponent { IsDroppingSeries: true },
             };
-            // Put the rule in the endpoint blocks on a standalone node, or if they already have write_relabel_config
-            // rules, which may rename metrics. Otherwise avoid them, because hosts need no endpoints and writers warn
-            // about such rules.
+            // Put the rule in the endpoint blocks on a standalone node. Do the same if an endpoint already has
+            // write_relabel_config rules, which may rename metrics. Otherwise put it before the destination: a host in
+            // a fleet needs no endpoint blocks, and a writer's write_relabel_config does not apply to the samples of
+            // hosts.
             var hasRules = options.Endpoints.Any(endpoint => endpoint.WriteRelabelRules.Count > 0);
             if (hasRules || (isStandalone && options.Endpoints.Count > 0)) place.Kind = RulePlace.Types.Kind.Endpoints;
             else if (senders.Count > 0 && senders.TrueForAll(IsOwnRelabel)) place.Kind = RulePlace.Types.Kind.Senders;

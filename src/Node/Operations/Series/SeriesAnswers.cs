@@ -1,10 +1,11 @@
 namespace Weir.Node.Operations.Series;
 
-/// <param name="Examples">Only in the report on one metric.</param>
+/// <param name="Examples">A few values of the label. Empty unless the report is on a single metric.</param>
 internal sealed record SeriesLabelAnswer(string Name, long Values, bool IsEstimate, IReadOnlyList<string> Examples);
 
 /// <param name="IsEstimate">Whether <paramref name="Series"/> is an estimate.</param>
-/// <param name="IsRateEstimate">Some samples were pushed, so their rate was measured during the observation.</param>
+/// <param name="IsRateEstimate">Whether some samples were pushed to Weir instead of scraped. They have no scrape
+/// interval, so their rate was measured during the observation.</param>
 internal record SeriesAmount(long Series, double SamplesPerMinute, bool IsEstimate, bool IsRateEstimate);
 
 /// <param name="Name">The metric, tenant, node or label value.</param>
@@ -19,12 +20,13 @@ internal sealed record SeriesRowAnswer(
 /// minute.</param>
 internal sealed record IntervalAnswer(string Component, double Seconds, double SamplesPerMinute, long SamplesPerScrape);
 
-/// <param name="Endpoint">"" if all endpoints get the same samples.</param>
+/// <param name="Endpoint">"" if all endpoints get the same samples, or if the caller is limited to tenants.</param>
 /// <param name="Tenant">Empty if the series have no tenant. Null if the report is grouped by tenant.</param>
-/// <param name="Rows">With <c>drop</c>, only the rows that the rule matches.</param>
+/// <param name="Rows">If the request has a <c>drop</c> expression, only the rows that it matches.</param>
 /// <param name="Other">The sum of the rows beyond the limit. Null if there are none.</param>
-/// <param name="Labels">Only in the report on one metric.</param>
-/// <param name="Saved">The series and samples that the rule would save. Null without <c>drop</c>.</param>
+/// <param name="Labels">The metric's labels. Empty unless the report is on a single metric.</param>
+/// <param name="Saved">The series and samples that the drop rule would save. Null if the request has no <c>drop</c>
+/// expression.</param>
 internal sealed record SeriesGroupAnswer(
     string Destination, string Endpoint, string? Tenant, long Series, double SamplesPerMinute, bool IsEstimate,
     bool IsRateEstimate, IReadOnlyList<SeriesRowAnswer> Rows, SeriesRowAnswer? Other,

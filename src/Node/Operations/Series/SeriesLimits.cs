@@ -6,8 +6,8 @@ internal static class SeriesLimits
     /// <summary>The longest observation.</summary>
     public const int SecondsMax = 120;
 
-    /// <summary>How long pushed samples are observed: the usual interval of a minute, and the 5 s for which Prometheus
-    /// holds a batch back.</summary>
+    /// <summary>The observation time for samples that are pushed to Weir instead of scraped: the usual interval of a
+    /// minute, plus the 5 s for which Prometheus holds a batch back.</summary>
     public const int PushSeconds = 65;
 
     /// <summary>The maximum number of concurrent observations on a node.</summary>

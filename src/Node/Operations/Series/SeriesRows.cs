@@ -20,7 +20,8 @@ internal sealed class SeriesRows(ObservedGroup group)
         return isFamily && _metrics.ContainsKey(metric) ? name : metric;
     }
 
-    /// <param name="overlap">A series may be in several of the rows.</param>
+    /// <param name="overlap">True if the same series can be in several of the rows, and must be counted only
+    /// once.</param>
     public static SeriesAmount Sum(IReadOnlyCollection<ObservedRow> rows, bool overlap)
     {
         List<DistinctCount> counts = [.. rows.Select(row => row.Series)];

@@ -28,7 +28,8 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
         }
     }
 
-    /// <param name="check">The host check of a finding; null for another alert.</param>
+    /// <summary>Returns the caption that is printed before an alert's example log line.</summary>
+    /// <param name="check">The host check that raised the alert; null if the alert is not from a host check.</param>
     public static string NameExample(string? check) => check is null ? "Example" : "Its log";
 
     /// <summary>Prints an alert's example line and remedy, which follow its summary.</summary>

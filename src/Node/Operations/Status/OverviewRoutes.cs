@@ -60,7 +60,8 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         var now = time.GetUtcNow();
         var ledger = await new ClusterLedger(cluster).ReadAsync(
             SinceParameter.HourOf(now - oldest), LedgerGrouping.Source, CancellationToken.None);
-        // Start no earlier than the first node began to count, because the ledger's period begins at a whole hour.
+        // The ledger's period begins at a whole hour, which can be before any node began to count. In that case, report
+        // the time at which the first node began as the start.
         var since = ledger.Began > ledger.Since && ledger.Began < now ? ledger.Began : ledger.Since;
         var departed = cluster.Members.Inventory?.ListDeparted(since) ?? [];
         return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))])

@@ -6,7 +6,7 @@ namespace Weir.Node.Operations.Status;
 /// <summary>The rows of the lane table in <c>weir status</c>.</summary>
 internal static class TroubledLanes
 {
-    /// <returns>One row for each lane and state, summed over its nodes. The longest lag comes first.</returns>
+    /// <returns>One row for each troubled lane and state, summed over its nodes. The longest lag comes first.</returns>
     public static List<LaneView> Summarize(IEnumerable<LaneView> lanes, NodeNames names) =>
     [
         .. from lane in lanes

@@ -26,7 +26,8 @@ internal static class TopPaging
     public static bool IsPaged(TopView view, TopData? data) => data?.Cluster.Page is { } page
         && view switch { TopView.Nodes => page.Nodes, TopView.Lanes => page.Lanes, _ => 0 } > RowsMax;
 
-    /// <param name="last">The previous answer, which has the size of the fleet.</param>
+    /// <param name="last">The previous response, which says how many nodes and lanes there are. Null before the first
+    /// response.</param>
     public static ClusterQuery CreateQuery(TopState state, TopData? last)
     {
         var view = state.View;

@@ -9,8 +9,8 @@ internal sealed class ActorLog : MinimalLogger
 {
     private const string Part = "akka";
 
-    // Passes the log to the logger, which Akka creates by name and without arguments, on the thread that creates the
-    // system.
+    // Akka creates the logger from its type name, so its constructor cannot take the log as an argument. That happens
+    // on the thread that creates the actor system, so WriteTo passes the log through this field.
     [ThreadStatic]
     private static IProcessLog? _next;
 

@@ -10,7 +10,8 @@ namespace Weir.Node.Platform.Actors;
 /// leave signals and process exit to the node.</summary>
 internal static class ActorSystems
 {
-    // Dead letters are not logged: Akka would print the message, which may hold lines or credentials.
+    // Akka's dead letters (undeliverable actor messages) are not logged: Akka would print the message, which may hold
+    // log lines or credentials.
     private static readonly string Common = $$"""
         akka {
           loggers = ["{{NameOf<ActorLog>()}}"]

@@ -2,9 +2,10 @@ using Akka.Actor;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>An inner node of the actor tree: the agent, a part of the node, or a component. Its children are further
-/// branches and the supervisors of loops. A branch below the agent exists as long as a loop runs below it.</summary>
-/// <param name="depth">The number of branches above this one; 0 for the agent.</param>
+/// <summary>An actor that groups others in the actor tree. It stands for the tree's root (named <c>agent</c>), a part
+/// of the node, or a component. Its children are further branches and the supervisors of loops. Except for the root, a
+/// branch exists only as long as a loop runs below it.</summary>
+/// <param name="depth">The number of branches above this one; 0 for the root.</param>
 internal sealed class BranchActor(int depth) : UntypedActor
 {
     // The length limit for actor names, which only appear in Akka's log. Long names keep their end, the most telling
@@ -15,11 +16,11 @@ internal sealed class BranchActor(int depth) : UntypedActor
     private readonly Dictionary<IActorRef, (LoopRun Run, CancellationTokenRegistration Stopping)> _loops = [];
     private long _made;
 
-    /// <summary>Starts a loop. The message is passed down from the agent to the loop's parent.</summary>
+    /// <summary>Starts a loop. The message is passed down from the root actor to the loop's parent.</summary>
     public sealed record Start(LoopRun Run, Props Supervisor);
 
-    /// <summary>Reports the end of a loop, and is passed up to the agent. Each parent counts starts and ends, so it
-    /// never stops a branch that is still needed.</summary>
+    /// <summary>Reports the end of a loop, and is passed up to the root actor. Each parent counts starts and ends, so
+    /// it never stops a branch that is still needed.</summary>
     private sealed record Ended(LoopRun Run);
 
     public static Props CreateProps(int depth) => Props.Create<BranchActor>(depth);

@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Actors;
 
-/// <summary>The node's own actor system, which has no network. Its agent actor supervises all loops.</summary>
+/// <summary>The node's own actor system, which has no network. All loops are supervised below its root actor,
+/// <c>agent</c>.</summary>
 /// <seealso href="docs/decisions/0033-actor-tree.md"/>
 internal sealed class NodeActors : ISupervision, IAsyncDisposable
 {

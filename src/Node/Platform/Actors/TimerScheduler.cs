@@ -23,8 +23,10 @@ internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : Sch
 
     protected override DateTimeOffset TimeNow => Time.GetUtcNow();
 
-    /// <summary>Stops the repeating tasks. One-time tasks still run, because dispatchers use them to end their threads,
-    /// unless they would keep the terminated actor system in memory for more than a month.</summary>
+    /// <summary>Stops the repeating tasks. One-time tasks still run, because Akka's dispatchers use them to end their
+    /// threads.</summary>
+    /// <remarks>A one-time task with a delay of more than 30 days and no cancellation of its own is cancelled too, so
+    /// that it does not keep the terminated actor system in memory.</remarks>
     public void Dispose() => _disposed.Cancel();
 
     protected override void InternalScheduleTellOnce(

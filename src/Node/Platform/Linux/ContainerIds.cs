@@ -10,8 +10,9 @@ internal static class ContainerIds
 
     private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789abcdef"u8);
 
-    /// <summary>Finds the container whose own cgroup this is. As in cAdvisor, only the last part of the path counts: a
-    /// cgroup includes the usage of the cgroups below it.</summary>
+    /// <summary>Returns the id of the container whose own cgroup this is. As in cAdvisor, only the last segment of the
+    /// path counts. A cgroup below a container's has no owner, because the container's usage already includes
+    /// it.</summary>
     /// <returns>"" for any other cgroup, including the mounts and the <c>conmon</c> monitor of a container.</returns>
     public static string FindOwner(string cgroup)
     {

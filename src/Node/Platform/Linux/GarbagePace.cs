@@ -1,8 +1,8 @@
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>Triggers early collections of young garbage when they are cheap. The runtime has only a fixed budget for
-/// that: a small one costs a node with a thousand tenants a fifth of its CPU, and a large one costs a quiet host 10
-/// MB.</summary>
+/// <summary>Triggers early collections of the young generations when they are cheap. By itself, the runtime collects
+/// after a fixed number of allocated bytes, and no number suits every node: a small one costs a node with a thousand
+/// tenants a fifth of its CPU, and a large one costs a quiet host 10 MB.</summary>
 /// <param name="gapFactor">The time between two collections is at least this multiple of a collection's pause.</param>
 internal class GarbagePace(TimeProvider time, int gapFactor = 100)
 {
@@ -67,8 +67,9 @@ internal class GarbagePace(TimeProvider time, int gapFactor = 100)
         _seen = (Count, Allocated, time.GetTimestamp());
     }
 
-    /// <summary>Collects generations 0 and 1. The position of each quiet source survives one collection and is then
-    /// replaced, which with 3,000 files would leave 40 MB of garbage in generation 1.</summary>
+    /// <summary>Collects generations 0 and 1. Generation 0 alone is not enough: the object with a quiet source's read
+    /// position survives one collection, moves to generation 1, and is then replaced. With 3,000 files, that would
+    /// leave 40 MB of garbage in generation 1.</summary>
     protected virtual void Collect() => GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
 
     protected virtual void Compact() =>

@@ -10,7 +10,8 @@ internal sealed class HostAddresses(string folder)
 {
     public static HostAddresses OfProcess { get; } = new("/proc/self/net");
 
-    /// <summary>Whether clients that use IPv6 can reach this host, but not a listener on 0.0.0.0.</summary>
+    /// <summary>Whether this host has both IPv4 and global IPv6 addresses. Clients can then reach the host over IPv6,
+    /// but a listener on 0.0.0.0 does not accept their connections.</summary>
     public bool IsDualStack => HasGlobalIPv6() && !HasOnlyLoopbackIPv4();
 
     /// <summary>The address to bind for a configured one. On a host without IPv4, 0.0.0.0 becomes [::], which accepts

@@ -1,7 +1,7 @@
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>The time zone of the person who runs a command. A container is on UTC, whatever its host's zone is.
-/// </summary>
+/// <summary>Finds the time zone of the person who runs a command. A container is on UTC whatever its host's zone is, so
+/// if the local zone is UTC and <c>TZ</c> is not set, the zone of the host at <c>/rootfs</c> is used.</summary>
 internal static class HostTimeZone
 {
     private const string Database = "zoneinfo/";

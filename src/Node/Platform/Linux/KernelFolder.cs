@@ -13,7 +13,7 @@ internal readonly unsafe partial struct KernelFolder : IDisposable
 
     private const int PathBytesMax = 4096;
     private const int CurrentFolder = -100;
-    private const int StateWordsMax = 64; // the struct has 120 bytes
+    private const int StateWordsMax = 64; // the buffer for struct statfs, which has 120 bytes, in 64-bit words
     private const int ReadOnly = 0;
     private const int NonBlocking = 0x800; // a FIFO in an ordinary folder must not block the reader
     private const int CloseOnExec = 0x80000;

@@ -66,7 +66,8 @@ internal static class OwnInstallation
         return isMain ? new Installation(InstallationKind.OtherUnit) { Unit = unit } : null;
     }
 
-    /// <summary>Whether a line of a drop-in names the packaged file, or the takeover's copy of a part of it.</summary>
+    /// <summary>Whether a line of a systemd drop-in loads the package's environment file, or the file into which
+    /// <c>weir takeover</c> has copied some of its variables.</summary>
     private static bool NamesPackagedVariables(string line) =>
         line.StartsWith("EnvironmentFile=", StringComparison.Ordinal)
         && (line.EndsWith(Installation.PackagedEnvironmentFile, StringComparison.Ordinal)

@@ -41,8 +41,9 @@ internal static class ProgramPages
             }
             else if (fields is ["Anonymous:", var changed, ..] && IsPermanent(mapping[^1], program))
             {
-                // Accept a library's read-only mappings only once its writable mapping appears. Until it has finished,
-                // the loader maps the whole library as read-only.
+                // Accept a library's read-only mappings only once its writable mapping appears. While the dynamic
+                // loader is still loading a library, it has all of it mapped as read-only, including the parts that
+                // become writable.
                 var isWritable = mapping[1].Contains('w', StringComparison.Ordinal);
                 if (!isWritable && changed == "0") pending.Add(ParseRange(mapping[0]));
                 if (!isWritable) continue;

@@ -12,7 +12,8 @@ internal static class SymbolicLink
     private const int PathBytesMax = 4096;
 
     /// <summary>Returns the final target of a chain of links. The target need not exist.</summary>
-    /// <returns>Null if the path is not a link, or leads into a folder that does not exist.</returns>
+    /// <returns>Null if the path is not a link, leads into a folder that does not exist, or the chain is too
+    /// long.</returns>
     public static unsafe string? FindTarget(string path)
     {
         var folder = stackalloc byte[PathBytesMax];

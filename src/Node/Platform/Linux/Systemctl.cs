@@ -21,12 +21,13 @@ internal static class Systemctl
     public static Task<(bool IsDone, string Text)> StartTransientAsync(params string[] arguments) =>
         ExecuteAsync("systemd-run", arguments);
 
-    /// <summary>Prepares a child process with the environment that this process started with. A takeover adopts the
-    /// environment of a service, whose <c>LD_PRELOAD</c> must not reach a program that runs as root.</summary>
+    /// <summary>Prepares a child process with the environment that this process started with, not its current one.
+    /// <c>weir takeover</c> adopts the environment of the service that it replaces, whose <c>LD_PRELOAD</c> must not
+    /// reach a program that runs as root.</summary>
     internal static ProcessStartInfo CreateStart(string program, string[] arguments)
     {
-        // Resolve the program to an absolute path. For a bare name, .NET looks in the working directory first, which a
-        // takeover has adopted from the service.
+        // Resolve the program to an absolute path. For a bare name, .NET looks in the working directory first, and
+        // `weir takeover` changes that to the directory of the service that it replaces.
         var path = $"{Environment.GetEnvironmentVariable("PATH")}:/bin".Split(':').Where(Path.IsPathRooted)
             .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) ?? $"/usr/bin/{program}";
         var start = new ProcessStartInfo(path, arguments)

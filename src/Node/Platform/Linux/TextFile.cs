@@ -5,8 +5,8 @@ namespace Weir.Node.Platform.Linux;
 /// <summary>Reads a whole configuration file, and detects its encoding.</summary>
 internal static class TextFile
 {
-    /// <summary>The size in bytes of the longest parsable text if it is saved as UTF-16. A larger file is
-    /// rejected.</summary>
+    /// <summary>The size limit of a file, in bytes. It is twice the parser's limit, because a character takes two bytes
+    /// in a file that is saved as UTF-16.</summary>
     public const int BytesMax = 2 * SourceFile.LengthMax;
 
     private const int BufferBytes = 64 * 1024;

@@ -23,8 +23,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     private const X509ChainStatusFlags UnknownIssuer =
         X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
-    /// <summary>The timeout for downloading an issuer. It is well below the usual 10 s of a request, so that the error
-    /// names the certificate.</summary>
+    /// <summary>The timeout for downloading an issuer's certificate. It is well below the usual request timeout of 10
+    /// s, so that a stalled download is reported as a certificate error instead of a timeout of the request.</summary>
     private static readonly TimeSpan DownloadTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>RSA with MD2, MD4 and MD5. Such signatures can be forged, but the runtime accepts them.</summary>

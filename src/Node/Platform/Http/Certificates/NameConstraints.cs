@@ -5,8 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 namespace Weir.Node.Platform.Http.Certificates;
 
 /// <summary>The host names and addresses for which a CA may issue certificates (RFC 5280, section 4.2.1.10).</summary>
-/// <remarks>OpenSSL applies them to alternative names, and to a common name that has a dot and no wildcard. But .NET
-/// accepts any common name as the server's name, and a wildcard can cover an excluded name.</remarks>
+/// <remarks>Weir checks these constraints itself, because OpenSSL's check has two gaps. It covers a common name only if
+/// that has a dot and no wildcard, while .NET accepts any common name as the server's name. It also accepts a wildcard
+/// that covers an excluded name.</remarks>
 internal static class NameConstraints
 {
     private const string Oid = "2.5.29.30";
@@ -30,7 +31,8 @@ internal static class NameConstraints
             var constraints = new AsnReader(extension, AsnEncodingRules.BER).ReadSequence();
             var permitted = MatchSubtrees(constraints, Permitted, host);
             var excluded = MatchSubtrees(constraints, Excluded, host);
-            // Without a permitted subtree of the host's kind, every host of that kind is permitted.
+            // If the permitted list has no DNS names, it permits every name. If it has no IP ranges, it permits every
+            // address.
             var isPermitted = permitted.Count == 0 || permitted.Contains(true);
             return isPermitted && !excluded.Contains(true);
         }

@@ -6,8 +6,9 @@ using static System.Net.Security.TlsCipherSuite;
 namespace Weir.Node.Platform.Http.Clients;
 
 /// <summary>Adds the TLS 1.2 cipher suites that Go offers by default to those of .NET.</summary>
-/// <remarks>.NET uses its own list only if OpenSSL's configuration has none, and no API tells which is in force. So
-/// this class lets the runtime write one ClientHello into memory.</remarks>
+/// <remarks>If OpenSSL's configuration has a list of cipher suites, it replaces that of .NET, and this class adds
+/// nothing. No API tells which list is in force, so this class lets the runtime write one ClientHello into memory, and
+/// reads the suites from it.</remarks>
 internal static class ClientCiphers
 {
     /// <summary>The record's header, the handshake's header, the version and the random bytes.</summary>
@@ -33,8 +34,8 @@ internal static class ClientCiphers
 
     private static readonly Lazy<CipherSuitesPolicy?> Policy = new(CreatePolicy);
 
-    /// <summary>Sets the cipher suites of the options. The first call initializes OpenSSL, so a node without TLS
-    /// connections avoids that cost.</summary>
+    /// <summary>Sets the cipher suites of the options. The list is created at the first call, because that initializes
+    /// OpenSSL, and a node without TLS connections should not pay that cost.</summary>
     public static SslClientAuthenticationOptions AddTo(SslClientAuthenticationOptions options)
     {
         options.CipherSuitesPolicy = Policy.Value;

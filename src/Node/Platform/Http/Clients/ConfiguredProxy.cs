@@ -35,7 +35,8 @@ internal sealed class ConfiguredProxy : IWebProxy
     {
         var server = request.RequestUri!;
         var isReadByProxy = isProxied && server.Scheme == Uri.UriSchemeHttp && _forHttp!.Scheme is "http" or "https";
-        // A redirected request still has the header. It is cleared, because there may be no proxy to remove it.
+        // After a redirect, the request still has the Proxy-Authorization header. Clear it unless a proxy will read and
+        // remove it, so that the proxy's password does not reach the server.
         if (_forHttp is not null && BasicOf(_forHttp) is { } basic)
             request.Headers.ProxyAuthorization = isReadByProxy ? basic : null;
     }

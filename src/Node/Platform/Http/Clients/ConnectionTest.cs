@@ -41,8 +41,8 @@ internal sealed class ConnectionTest : IConnector
         throw new IOException("the test ends before the request");
     }
 
-    /// <summary>Loads the TLS files. A test during a push can find files that are being renewed, which must fail in the
-    /// same way as a request.</summary>
+    /// <summary>Loads the TLS files. They can be unusable during a renewal. A test can run as part of a push, so it
+    /// then throws the same exception as a request would.</summary>
     private static TlsMaterial LoadTls(HttpClientOptions options)
     {
         try

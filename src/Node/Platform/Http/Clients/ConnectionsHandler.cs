@@ -17,8 +17,8 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
     /// <summary>The limit on servers with a pool of their own. If it is exceeded, all pools are replaced.</summary>
     private const int ServersApartMax = 256;
 
-    /// <summary>5xx responses in a row after which the server's name is looked up again. A retired load balancer
-    /// keeps its connections open.</summary>
+    /// <summary>The number of consecutive 5xx responses after which a server gets new connections, so that its name is
+    /// looked up again. A retired load balancer can keep its connections open after DNS has moved on.</summary>
     private const int ServerErrorsMax = 3;
 
     private static readonly AsyncLocal<bool> IsFresh = new();
@@ -86,7 +86,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
         }
         catch (OperationCanceledException) when (!_pings && MayBeHttp2(request))
         {
-            SetApart(server, pool); // HTTP/1.1 closes its connection with the request
+            SetApart(server, pool); // only HTTP/2 needs this: HTTP/1.1 closes the connection of a cancelled request
             throw;
         }
         finally

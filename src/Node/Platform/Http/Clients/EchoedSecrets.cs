@@ -8,9 +8,10 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Platform.Http.Clients;
 
 /// <summary>Hides the credentials of a request where its response repeats them, as some gateways do.</summary>
-/// <remarks>Delivery parses the wording, the numbers and the label sets of a rejection. So label sets are kept, and a
-/// value that could be an ordinary word or number is hidden only if it follows its name. If the credentials were
-/// rejected, every occurrence is hidden.</remarks>
+/// <remarks>The delivery code parses the wording, the numbers and the label sets of a rejection, so those must stay
+/// intact. Label sets are therefore kept, and a credential that could be an ordinary word or number is hidden only
+/// after its name, as in <c>token=stream</c>. Neither exception applies to a 401 or 403 response. Values of fewer than
+/// four characters are never hidden.</remarks>
 internal static partial class EchoedSecrets
 {
     private const int LengthMin = 4;

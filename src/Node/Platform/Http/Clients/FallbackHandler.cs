@@ -4,9 +4,12 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>Chooses how a request connects. In two cases, Weir's first choice is not what Go's client does, and users
-/// depend on each: a <c>Host</c> header names the TLS server, and some settings tunnel plain HTTP through the proxy. If
-/// the first choice is refused, nothing has been sent, and the request is repeated in Go's way.</summary>
+/// <summary>Connects in Weir's preferred way (the first choice), and falls back to the way of Go's HTTP client. The two
+/// differ in two cases, and there are users who depend on each behaviour.</summary>
+/// <remarks>For HTTPS, Weir uses the <c>Host</c> header as the TLS server name, while Go uses the URL's host. For plain
+/// HTTP with a TLS server name or CONNECT headers configured, Weir asks the proxy for a tunnel, while Go sends the
+/// request to the proxy. If the handshake or the tunnel is refused, the request has not been sent, so it is safe to
+/// repeat.</remarks>
 internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider time, HttpMessageHandler inner)
     : DelegatingHandler(inner)
 {
@@ -58,8 +61,8 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
             var first = await TryFirstAsync(request, isSecure, choice, cancel);
             if (first is null && isSecure)
             {
-                // An outage also fails the handshake. The name is the cause only if it fails again after the URL's
-                // name has worked.
+                // An outage also fails the handshake. So test a connection with the URL's host as the TLS name, and
+                // then try the Host header's name again. Fall back only if the test works and the second try fails.
                 await ConnectionTest.RunAsync(url, options, time, cancel);
                 new ConnectionAttempt().AttachTo(request);
                 first = await TryFirstAsync(request, isSecure, choice, cancel);
@@ -67,7 +70,8 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
 
             if (first is not null)
             {
-                // With AlwaysSendsHost, both ways share their connections, so a response proves nothing.
+                // With AlwaysSendsHost, the fallback has the same Host header, so the first choice can reuse a
+                // connection that the fallback opened. A response then does not prove that the first choice works.
                 if (choice != Choice.First && !options.AlwaysSendsHost) SetChoice(server, Choice.First);
                 return first;
             }

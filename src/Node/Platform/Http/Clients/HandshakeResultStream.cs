@@ -50,7 +50,8 @@ internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? o
             throw Explain(failure);
         }
 
-        // The runtime waits for data with empty buffers.
+        // The runtime reads into an empty buffer to wait for data. A result of 0 then does not mean that the connection
+        // was closed.
         if (read == 0 && !buffer.IsEmpty) throw Explain(null);
         _isAccepted = read > 0;
         return read;
@@ -85,8 +86,8 @@ internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? o
             ? "require a client certificate"
             : $"have rejected our client certificate {CertificateText.Describe(own)}";
         var text = "the server closed the connection after the TLS handshake, without a response: it may " + guess;
-        // An HTTP/2 server sends data first. With HTTP/1.1, a server that fails on the request looks the same as a
-        // rejection.
+        // An HTTP/2 server sends data before any request, so its silence suggests a rejection. An HTTP/1.1 server may
+        // just have failed on the request, so that counts as a certificate error only if Weir has a client certificate.
         return own is not null || _isHttp2 ? new ClientCertificateException(text) : new IOException(text);
     }
 }

@@ -21,7 +21,8 @@ public static class HttpClients
     /// <inheritdoc cref="Create(HttpClientOptions, TimeProvider)"/>
     /// <param name="pings">Whether HTTP/2 connections are pinged, which is useful for long-running streamed
     /// responses.</param>
-    /// <param name="tick">For a client that only follows logs: the tick at which its connections are read.</param>
+    /// <param name="tick">The shared timer that paces the reads of a client that only follows logs, so that one wakeup
+    /// serves many lines. Null if reads are not paced.</param>
     internal static HttpClient Create(
         HttpClientOptions options, TimeProvider time, bool pings, ReadTick? tick = null) =>
         new(CreateHandler(options, time, pings, tick))

@@ -1,6 +1,7 @@
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>The settings for requests to one path of a Loki server.</summary>
+/// <summary>The settings for requests to one URL of a Loki server. Remote write and OTLP endpoints use them
+/// too.</summary>
 public sealed record LokiServerOptions
 {
     /// <summary>The URL, which is used unchanged. A user and password in it become basic authentication.</summary>
@@ -16,8 +17,8 @@ public sealed record LokiServerOptions
     /// <summary>The <c>Content-Type</c> header of a pushed body.</summary>
     public string ContentType { get; init; } = "application/x-protobuf";
 
-    /// <summary>A header that a response must have to count as an acceptance, whatever its status; "" if none is
-    /// required.</summary>
+    /// <summary>The response header with the number of written samples, for remote write 2.0; "" if none is required. A
+    /// 2xx response is not an acceptance unless it has this header or the one for written histograms.</summary>
     public string ReceiptHeader { get; init; } = "";
 
     /// <summary>Headers that are sent with each request, unless Weir sets the same header itself.</summary>

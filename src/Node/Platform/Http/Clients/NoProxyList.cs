@@ -3,9 +3,9 @@ using System.Net;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>The servers that are reached without the proxy, parsed from <c>no_proxy</c> as curl and Go do.</summary>
+/// <summary>The servers that are reached without the proxy, parsed from <c>no_proxy</c> as Go does.</summary>
 /// <remarks>An entry is <c>*</c>, an address, a CIDR range, a domain (with its subdomains), or <c>.domain</c> (only its
-/// subdomains). Any entry except a range may end in <c>:port</c>.</remarks>
+/// subdomains). An address or a domain may end in <c>:port</c>.</remarks>
 public sealed class NoProxyList
 {
     private readonly List<(string Host, int Port, bool BelowOnly)> _hosts = [];

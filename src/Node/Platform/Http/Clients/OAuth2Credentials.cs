@@ -45,8 +45,9 @@ internal sealed class OAuth2Credentials : TokenCredentials
         }
     }
 
-    /// <summary>Some servers accept the client's secret only in the form, and reject the header with any status. Like
-    /// Go's client, this tries both ways, and keeps the form once it has worked.</summary>
+    /// <summary>Requests a token with the client's id and secret in the <c>Authorization</c> header, and if the
+    /// response has no token, with both in the form body. Some servers accept only the form, and their status for the
+    /// header varies. Like Go's client, this keeps using the form once it has worked.</summary>
     private async Task<Expiring<AuthenticationHeaderValue>> NegotiateAsync(CancellationToken cancel)
     {
         using var answer = await AskAsync(_inForm, cancel);

@@ -14,8 +14,9 @@ internal static class UserInfo
             Uri.UnescapeDataString(parts[0]), parts.Length > 1 ? Uri.UnescapeDataString(parts[1]) : "");
     }
 
-    /// <summary>The options with what the URL holds as basic authentication, unless they authenticate
-    /// themselves.</summary>
+    /// <summary>Returns the options with the URL's user and password as basic authentication. They are unchanged if the
+    /// URL has no user, or if they already have basic authentication, an <c>authorization</c> block, OAuth 2.0 or a
+    /// bearer token.</summary>
     public static HttpClientOptions Into(HttpClientOptions http, Uri url)
     {
         var hasOwn = http.BasicAuth is not null || http.Authorization is not null || http.OAuth2 is not null

@@ -12,7 +12,8 @@ namespace Weir.Node.Platform.Http.Server;
 /// is fixed when the listener starts.</summary>
 /// <remarks>If the <c>http</c> block has a user name and password, they protect the configured paths, and the token is
 /// accepted there too. Otherwise, once a token is set or the address is not loopback, everything except the health
-/// probes and the web UI's files needs the token. Requests from foreign web pages are rejected: see
+/// probes and the web UI's files needs the token. <see cref="MetricsArePublic"/>, <see cref="TargetsArePublic"/> and
+/// <see cref="AllowsSidecarReload"/> each exempt one more path. Requests from foreign web pages are rejected: see
 /// <see cref="AllowedHosts"/> and <see cref="RequestOrigin"/>. Such pages do not know the token, so a request that
 /// carries it skips those checks.</remarks>
 /// <param name="isPublic">The address is not loopback.</param>
@@ -72,7 +73,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>The registry in which rejected requests are counted.</summary>
     public MetricRegistry Metrics { get; init; } = new();
 
-    /// <summary>Receives rejected requests, rate-limited.</summary>
+    /// <summary>The log for the listener's warnings, such as the rate-limited ones about rejected requests.</summary>
     internal IProcessLog? Log { get; init; }
 
     /// <summary>While no credentials are configured, <c>POST /-/reload</c> from loopback needs none. The sidecar in
@@ -113,7 +114,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     public bool NeedsRestartFor(HttpBlockOptions changed) =>
         HasListener && !OptionEquality.AreEqual(_tls, changed.Tls);
 
-    /// <summary>Whether the admin listener exists. False in trial runs.</summary>
+    /// <summary>Whether an <see cref="AdminServer"/> uses these rules. False for a node that is built without a
+    /// listener, as in <c>weir test</c>.</summary>
     internal bool HasListener { get; set; }
 
     /// <summary>The addresses that the listener has bound.</summary>
@@ -150,8 +152,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         if (caller == Caller.Unknown && !acceptsAnyHost
             && !Hosts.Contains(request.Host, context.Connection.LocalIpAddress))
         {
-            // Answer a health probe under any host name, but without details, because it uses whatever name its
-            // supervisor or proxy has for the node.
+            // A supervisor or proxy sends its health probes to whatever name it has for the node. So answer them under
+            // any host name, but without details.
             if (IsProbe(request.Path))
                 return AnswerWithStatusAloneAsync(context, next, "use the node's address to see details");
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "host",
@@ -203,8 +205,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
             _ => "cross-origin request",
         };
 
-    /// <summary>Runs a request, but replaces its response text, which may name files and endpoints, because a foreign
-    /// web page may have sent the request.</summary>
+    /// <summary>Runs a request that a foreign web page may have sent, and replaces its response text, which may name
+    /// files and endpoints. A 200 response has a fixed text and keeps it, except that of <c>/-/healthy</c>.</summary>
     private static async Task AnswerWithStatusAloneAsync(HttpContext context, RequestDelegate next, string substitute)
     {
         var body = context.Response.Body;

@@ -179,7 +179,8 @@ public sealed class AdminServer : IAsyncDisposable
     public static Task JsonAsync<T>(HttpContext context, T answer, JsonSerializerOptions? options = null) =>
         context.Response.WriteAsJsonAsync(answer, JsonText.TypeOf<T>(options));
 
-    /// <summary>Writes a JSON response in the style of other programs: with unchanged names, on one line.</summary>
+    /// <summary>Writes a JSON response for another program's API: on one line, and with the object's property names
+    /// unchanged.</summary>
     public static Task JsonAsync(HttpContext context, JsonObject answer) =>
         JsonAsync(context, answer, JsonText.Foreign);
 

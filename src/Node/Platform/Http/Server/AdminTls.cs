@@ -9,7 +9,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>TLS of the admin listener, from the <c>http.tls</c> block.</summary>
+/// <summary>Loads the TLS settings of the admin listener, from the <c>http.tls</c> block, and those of the listeners of
+/// push sources.</summary>
 internal static class AdminTls
 {
     /// <summary>The key in a connection's items for the reason why its client certificate was rejected.</summary>
@@ -38,8 +39,8 @@ internal static class AdminTls
         var logged = new RequestRate(perSecond: 1.0 / 60, burst: 5, TimeProvider.System);
         return new HttpsConnectionAdapterOptions
         {
-            // Kestrel requires a certificate or a selector. Give it a dummy selector, because it would download the
-            // issuers of a certificate. OnAuthenticate sets the real one.
+            // Kestrel requires a certificate or a selector. If it were given the certificate, it would download its
+            // issuers. So it gets a dummy selector, and OnAuthenticate sets the real certificate.
             ServerCertificateSelector = (_, _) => null,
             OnAuthenticate = (connection, handshake) =>
             {
@@ -111,7 +112,8 @@ internal static class AdminTls
             var pem = options.CertPem.Length > 0 ? options.CertPem : PemFile.Read(options.CertFile);
             var key = options.KeyPem.IsEmpty ? PemFile.Read(options.KeyFile) : options.KeyPem.Reveal();
             var authorities = Authorities(options);
-            // Senders often present their server certificate, so any purpose is accepted.
+            // Accept any extended key usage, because senders often present their server certificate as a client
+            // certificate.
             var trust = new CertificateTrust(authorities.Count > 0 ? authorities : null, purpose: null);
             return new Material(CertificateChain.Of(pem, key), trust);
         }

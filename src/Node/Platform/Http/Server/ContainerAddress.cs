@@ -3,8 +3,8 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Tells the commands in a container where its node listens, so that they need no <c>--addr</c> for
-/// Promtail's port or any other.</summary>
+/// <summary>Tells the CLI commands in a container where its node listens, so that they need no <c>--addr</c> if the
+/// node uses another port than the default, such as Promtail's.</summary>
 /// <seealso href="docs/formats/local-service.md"/>
 internal static class ContainerAddress
 {

@@ -6,8 +6,9 @@ namespace Weir.Node.Platform.Http.Server;
 /// <param name="IsUnrestricted">Neither a token nor a password is required.</param>
 internal sealed record PageListener(PathString Prefix, bool IsUnrestricted);
 
-/// <summary>The paths of the web UI. Its files are the same on every node and reveal nothing about it, so they need no
-/// credentials. The API calls that they make do.</summary>
+/// <summary>The paths of the web UI. Its files are the same on every node and reveal nothing about it, so they are
+/// served without the token, unlike the API that they call. The password of the <c>http</c> block still applies to
+/// them.</summary>
 internal static class PagePaths
 {
     public const string Root = "/";
