@@ -12,8 +12,9 @@ namespace Weir.Node.RabbitMq;
 internal sealed class BrokerConnection(
     string purpose, RabbitMqOptions options, BrokerEvents events, TimeProvider time, Random random)
 {
-    /// <summary>The broker considers a connection dead after two to three silent heartbeat intervals. That is at least
-    /// twice <see cref="Routing.Foundation.Ports.BrokerLimits.LeaseMax"/>.</summary>
+    /// <summary>The AMQP heartbeat interval. The broker considers a connection dead after two to three intervals
+    /// without traffic. That is at least twice <see cref="Routing.Foundation.Ports.BrokerLimits.LeaseMax"/>, the time
+    /// for which a writer assumes that its session is alive without a confirmation.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(6);
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);

@@ -145,8 +145,9 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
             new("queue", queue), new("waited", $"{waited.TotalSeconds:0}s"));
     }
 
-    /// <summary>Withdraws the fault of a silent queue. The queue has a leader, so nobody should be told to delete
-    /// it.</summary>
+    /// <summary>Clears the fault that <see cref="QueueSilent"/> recorded, because the queue has confirmed or rejected a
+    /// message and therefore has a leader. The fault's remedy could otherwise make an operator delete a working
+    /// queue.</summary>
     public void QueueAnswered(string queue)
     {
         lock (_gate) _silentAt.Remove(queue);

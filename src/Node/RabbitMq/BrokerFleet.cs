@@ -52,8 +52,9 @@ internal sealed class BrokerFleet : IFleet
         var ledger = HandoverLedger.Open(spool, log, time);
         metrics.Gauge("weir_cluster_shards", "Shards of each destination, as this node is configured.").With()
             .Set(options.Shards);
-        // Alloy's dashboards read these two metric names. A standalone node exports neither, because an alert compares
-        // the two metrics across all nodes.
+        // Alloy's dashboards read these two metric names. A standalone node exports neither: Alloy's alert compares the
+        // number of nodes that export cluster_node_info with the cluster size in cluster_node_peers, and standalone
+        // nodes would make the two differ.
         metrics.Alias("weir_build_info", "cluster_node_info");
         metrics.Alias("weir_cluster_members", "cluster_node_peers");
         var names = new ShardNames(options.Name);

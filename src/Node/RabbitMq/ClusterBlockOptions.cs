@@ -67,13 +67,14 @@ public sealed record ClusterBlockOptions : IValidated
     [Range(Min = "16MiB")]
     public ByteSize ShardMaxBytes { get; init; } = new(QueueSizes.ShardDefault);
 
-    /// <summary>Maximum size of the parked data for a failing endpoint, per shard.</summary>
+    /// <summary>Maximum size of each parked queue, which holds the data for a failing endpoint outside the shard's
+    /// queue. When one is full, the data continues in another, up to 8 for each shard.</summary>
     [Argument("parked_max_bytes")]
     [Range(Min = "16MiB")]
     public ByteSize ParkedMaxBytes { get; init; } = new(QueueSizes.ParkedDefault);
 
-    /// <summary>Maximum size of the dead letters of each destination. When it is full, the oldest ones are
-    /// removed.</summary>
+    /// <summary>Maximum size of the dead letters of each destination. At this size, the tenant with the most dead
+    /// letters loses its oldest ones.</summary>
     [Argument("dead_letters_max_bytes")]
     [Range(Min = "16MiB")]
     public ByteSize DeadLettersMaxBytes { get; init; } = new(QueueSizes.DeadLettersDefault);

@@ -6,7 +6,8 @@ namespace Weir.Node.RabbitMq;
 
 /// <summary>The <c>cluster</c> block as a component of the graph. The block is applied when the node starts, so this
 /// only reports that a later change needs a restart.</summary>
-/// <param name="atStart">The block with which the node started, or null if it was not started with one.</param>
+/// <param name="atStart">The block with which the node started, or the defaults if its configuration had none. Null in
+/// a test run.</param>
 internal sealed class ClusterSetting(IComponentHost host, ClusterBlockOptions? atStart)
     : Component<ClusterBlockOptions>(host)
 {

@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>Stores an epoch, which is a random number, for each start of the node. The file is in the spool's folder.
-/// Each line has the lowest fragment id of one start, and its epoch.</summary>
+/// <summary>Stores an epoch, which is a random number, for each start of the node. A fragment's epoch and id together
+/// are unique, even if a second node runs on a copy of the spool. The file is in the spool's folder, and each line has
+/// the lowest fragment id of one start, and its epoch.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class EpochFile
 {

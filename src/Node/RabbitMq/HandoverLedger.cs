@@ -46,8 +46,8 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
 
     private static readonly DatabaseLayout Layout = new("the ledger of this writer");
 
-    /// <summary>How often the database is synced, which bounds what a power failure can lose. A killed process loses
-    /// nothing.</summary>
+    /// <summary>A commit is synced to disk only if the last sync was at least this long ago. A power failure can lose
+    /// the commits since that sync. A killed process loses nothing.</summary>
     private static readonly TimeSpan SyncEvery = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();

@@ -25,8 +25,9 @@ internal sealed class Publisher : IDisposable
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromMilliseconds(250);
 
-    // How long the broker's size limit is cached. Each oversized message closes the channel for all lanes, but the
-    // limit may have been raised after this time.
+    // How long the broker's size limit is remembered. Meanwhile, larger messages fail without being sent, because each
+    // of them would close the channel that all lanes share. Afterwards they are tried again, because an operator may
+    // have raised the limit.
     private static readonly TimeSpan SizeLimitLasts = TimeSpan.FromSeconds(10);
 
     private readonly BrokerConnection _connection;
@@ -52,7 +53,8 @@ internal sealed class Publisher : IDisposable
         connection.Changed = _changed.Set;
     }
 
-    /// <param name="type">The message type, which identifies Weir's own marker messages. Null for a fragment.</param>
+    /// <param name="type">The AMQP message type, which is normally null. It identifies Weir's own marker messages, and
+    /// <see cref="GivenUpMessages"/> stores the target queue of a requeued message in it.</param>
     public async Task<PublishOutcome> PublishAsync(
         string queue, ReadOnlyMemory<byte> message, string? type, CancellationToken cancel)
     {

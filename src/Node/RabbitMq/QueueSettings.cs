@@ -6,9 +6,10 @@ namespace Weir.Node.RabbitMq;
 /// <seealso href="docs/decisions/0017-broker.md"/>
 internal static class QueueSettings
 {
-    /// <summary>The delivery limit of each message. RabbitMQ 4 discards a message after 20 deliveries by default, and a
-    /// queue keeps its declared arguments. -1 means no limit there, but in 3.x it loses a message at the first requeue.
-    /// An unreachable number works in all versions.</summary>
+    /// <summary>The delivery limit of each message, which is so high that no message reaches it. By default, RabbitMQ 4
+    /// discards a message after 20 deliveries. -1 means no limit in RabbitMQ 4, but makes 3.x lose a message at the
+    /// first requeue. A queue keeps the arguments that it was declared with, so the value must work in all
+    /// versions.</summary>
     public const int DeliveriesMax = 1_000_000_000;
 
     // The queue's consumer timeout: how long a message may stay unacknowledged before the broker considers the consumer
@@ -34,8 +35,8 @@ internal static class QueueSettings
         return settings;
     }
 
-    /// <summary>Returns the arguments of the dead-letter queue. It has no size limit, because its messages have nowhere
-    /// else to go.</summary>
+    /// <summary>Returns the arguments of the queue that receives the messages which reach a delivery limit in other
+    /// queues. It has no size limit, because its messages have nowhere else to go.</summary>
     public static Dictionary<string, object?> GivenUp() => new()
     {
         ["x-queue-type"] = "quorum",

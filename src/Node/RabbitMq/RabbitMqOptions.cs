@@ -56,14 +56,14 @@ internal sealed record QueueSizes
     /// <summary>With this default, 16 shards hold 8 GiB, which is hours of a fleet's logs.</summary>
     public const long ShardDefault = 512L << 20;
 
-    /// <summary>The default size of a parked queue. During a long outage of an endpoint, its lane fills this queue
-    /// instead of the shard.</summary>
+    /// <summary>The default size of a parked queue. During a long outage of an endpoint, the fragments of its lane are
+    /// moved ("parked") from the shard's queue to such a queue, so that they do not block the other lanes.</summary>
     public const long ParkedDefault = 2L << 30;
 
     public const long DeadLettersDefault = 512L << 20;
 
-    /// <summary>The size of the index of parked lanes, which has one note of a few hundred bytes for each
-    /// lane.</summary>
+    /// <summary>The size of the queue that records which failing lanes use which parked queues. It has one message of a
+    /// few hundred bytes for each such lane.</summary>
     public const long ParkedIndex = 16L << 20;
 
     public long Shard { get; init; } = ShardDefault;

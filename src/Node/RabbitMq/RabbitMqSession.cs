@@ -19,8 +19,9 @@ internal sealed class RabbitMqSession : IBrokerSession
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often the session's liveness is checked while it holds messages and none arrive. It is shorter than
-    /// <see cref="BrokerLimits.LeaseMax"/>, so that the held messages can still be pushed.</summary>
+    /// <summary>How often the session asks the broker whether it is still alive, while it has unacknowledged messages
+    /// and no new ones arrive. This is shorter than <see cref="BrokerLimits.LeaseMax"/>, because a writer pushes those
+    /// messages only while the last successful check is more recent than that.</summary>
     private static readonly TimeSpan AskWithoutNewsEvery = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan MarkWaitMax = TimeSpan.FromSeconds(2);
@@ -43,7 +44,8 @@ internal sealed class RabbitMqSession : IBrokerSession
     private readonly Task _proving;
     private long _provedAliveAt;
     private long _messagesRead;
-    private string? _notes; // the queue that lists the parked lanes; its messages are not counted in _inHand
+    // The queue that records which failing lanes use which parked queues; its messages are not counted in _inHand.
+    private string? _notes;
     private int _inHand; // the number of messages that were read and not yet acknowledged
     private int _ended; // 1 once closed or lost
 
@@ -172,7 +174,8 @@ internal sealed class RabbitMqSession : IBrokerSession
         _stop.Dispose();
     }
 
-    /// <summary>Whether the session is open and holds no message that another session might also send.</summary>
+    /// <summary>Whether the session is open, and all fragments that it has read are acknowledged. Losing such a session
+    /// cannot cause a duplicate push, because the broker redelivers only unacknowledged messages.</summary>
     private bool IsAtRest => Volatile.Read(ref _inHand) == 0 && Volatile.Read(ref _ended) == 0;
 
     /// <summary>Returns the next message. After an idle period, it first waits until the broker confirms that this
@@ -217,8 +220,9 @@ internal sealed class RabbitMqSession : IBrokerSession
         }
     }
 
-    /// <summary>Periodically checks that the leader of each queue still has a consumer. The round trip takes the same
-    /// path as a message.</summary>
+    /// <summary>Periodically checks that the session is alive, by asking the leader of each queue whether it still has
+    /// a consumer. The request takes the same path as a message. Ends the session if the checks fail for longer than
+    /// <see cref="BrokerLimits.LeaseMax"/>.</summary>
     private async Task ProveAsync(CancellationToken cancel)
     {
         try

@@ -64,8 +64,8 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
     /// <summary>Returns the server's URL without secrets, for messages.</summary>
     public static string Shown(RemotecfgOptions options) => new DisplayUrl(GetBaseUrl(options)).ToString();
 
-    /// <summary>Returns the URL for requests, which is also the key of the stored copy. Its path can contain a
-    /// secret.</summary>
+    /// <summary>Returns the server's URL for requests. It also selects the file of the <see cref="LastGoodCopy"/>. Its
+    /// path can contain a secret, so use <see cref="Shown"/> in messages.</summary>
     public static string GetBaseUrl(RemotecfgOptions options) => HttpAddress.Parse(options.Url)
         .GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
 

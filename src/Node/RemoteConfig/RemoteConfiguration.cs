@@ -38,7 +38,8 @@ internal sealed class RemoteConfiguration(
     private readonly string _before = path + ".before";
     private string _tag = "";
     private string _refused = "";
-    private bool _isNew = File.Exists(path + ".before"); // the backup outlives a crash before Settle
+    // If the backup exists, the node stopped before Settle confirmed or reverted the new version.
+    private bool _isNew = File.Exists(path + ".before");
 
     /// <summary>Why the newest file failed the signature check, or null if it is trusted.</summary>
     public string? Distrust { get; private set; }

@@ -12,8 +12,8 @@ internal static class CheckRun
 {
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>Polls the list of services until the time is up, or until a container has crashed or failed to start.
-    /// Other trouble, such as a failed health check, may still clear up.</summary>
+    /// <summary>Polls the list of services until the time is up, or until a container has failed for good, for example
+    /// by crashing or failing to start. Other trouble, such as a failed health check, may still clear up.</summary>
     /// <returns>The last list of services that the node returned.</returns>
     public static async Task<ServiceList> WatchAsync(
         Func<Task<ServiceList>> ask, bool isNamed, TimeSpan duration, TimeProvider time, CancellationToken cancel)

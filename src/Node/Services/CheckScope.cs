@@ -60,8 +60,9 @@ internal sealed class CheckScope
         var readsSelected = report.Services.Any(part => part.IsRead && _rows.Contains(part.Name));
         return report.UncheckedPlatforms.Intersect(_platforms).Where(kind => kind switch
         {
-            PlatformKind.Containers => false, // an unresponsive engine is already reported as a gap
-            // counts even if this node reads no selected lines, because other nodes read the pods' logs
+            PlatformKind.Containers => false, // the node's report already lists an unresponsive engine in its Gaps
+            // Kubernetes counts even if this node reads no lines of the selected services, because other nodes read the
+            // pods' logs.
             PlatformKind.Kubernetes => true,
             _ => readsSelected,
         });

@@ -60,7 +60,7 @@ internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider tim
         public async Task<IReadOnlyList<KnownLabel>> ListLabelsAsync()
         {
             var order = CreateOrder("");
-            order.SkipsSpool = true; // a spool has no index
+            order.SkipsSpool = true; // a spool has no index of labels, so searching it would be slow
             order.Buckets = 1;
             order.Step = asked.Now;
             var counts = await TryAwaitAsync(CreateSearch().CountAsync(order, cancel));

@@ -66,8 +66,8 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
             origin.Project.Length > 0 ? other.Project == origin.Project : !other.HasNamesake;
     }
 
-    /// <summary>Finds the rollout by the error's pod, which identifies the workload regardless of the lines' service
-    /// name and node.</summary>
+    /// <summary>Finds the Kubernetes rollout that preceded an error. It looks up the error's pod, because the pod
+    /// identifies the workload regardless of the lines' service name and node.</summary>
     private Deploy? FindRollout(string space, string pod, long seenAt) => Deploys.FindBeforeError(
         _rolloutsByNamespace[space].Where(rollout => rollout.FirstPods.ContainsKey(pod)), seenAt, pod);
 

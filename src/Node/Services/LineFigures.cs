@@ -29,8 +29,9 @@ internal static class LineFigures
         var stored = parts.Select(part => part.Stored).OfType<StoredVolume>().GroupBy(volume => volume.IsCentral)
             .MaxBy(volumes => volumes.Sum(volume => (double)volume.Bytes))?.ToList();
         if (stored is null) return row;
-        // Use the store only if it has lines from before the meters started. Old lines of a file are stamped with the
-        // time when they were first read, so they do not show a daily volume.
+        // Use the store only if it has lines from before the meters started. Otherwise it has at most the lines that
+        // the meters left out, such as the old lines of a file. Those are stamped with the time when they were first
+        // read, so they would inflate the daily volume.
         var hasEarlierLines = !hasSeenLines || stored.Exists(volume => volume.FirstLineAgeMs > meteredMs);
         if (!hasEarlierLines) return row;
         var coversAllHosts = stored[0].IsCentral || meters.TrueForAll(part => part.Stored is not null);

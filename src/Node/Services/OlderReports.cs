@@ -25,7 +25,8 @@ internal static class OlderReports
             report.Services.Add(parts);
         }
 
-        // A node of release 0.9.0 sends the pods' group name but no workload, so derive the workload from that name.
+        // A node of release 0.9.0 sends the pattern of the pods' names, such as cart-*, but no workload. Derive the
+        // workload from that pattern.
         foreach (var part in report.Services.Where(part => part.Workload.Length == 0 && part.PodGroups.Count > 0))
             part.Workload = PodNames.FindWorkloadOfGroup(part.PodGroups[0], host) ?? "";
         foreach (var instance in report.Services.SelectMany(part => part.Containers))

@@ -3,8 +3,8 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Services;
 
 /// <summary>Identifies the lines and containers that a node reports together.</summary>
-/// <param name="PodGroup">Separates workloads whose lines have the same service name. Empty if there is no pod
-/// group.</param>
+/// <param name="PodGroup">The pattern of the pods' names, such as <c>cart-*</c>, or the name of a long-lived pod, such
+/// as <c>db-0</c>. It separates workloads whose lines have the same service name. Empty if no pod is known.</param>
 internal readonly record struct PartKey(string Project, string Name, string PodGroup = "", string Workload = "")
 {
     public static PartKey Read(ServicePart part) =>

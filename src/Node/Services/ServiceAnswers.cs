@@ -27,8 +27,8 @@ internal sealed record PlatformRow(string Name, int CheckedCount, IReadOnlyList<
 /// <summary>A service on all hosts, or on one. A figure that is null is unknown.</summary>
 internal sealed record ServiceRow(string Name)
 {
-    /// <summary>The Compose project or namespace, or empty if there is none. Null from an older node, like the other
-    /// nullable fields.</summary>
+    /// <summary>The Compose project or namespace, or empty if there is none. Null if the response comes from an older
+    /// release that lacks this field. The same can apply to the other nullable fields.</summary>
     public string? Project { get; init; }
 
     /// <summary>The service's name, or PROJECT/NAME if another project has a service of that name.</summary>
@@ -55,8 +55,8 @@ internal sealed record ServiceRow(string Name)
     /// <summary>The deploys, newest first. Limited to the last hour unless the service was requested by name.</summary>
     public IReadOnlyList<DeployRow>? Deploys { get; init; }
 
-    /// <summary>Crashes, restarts and other events, newest first. Set only if the service was requested by
-    /// name.</summary>
+    /// <summary>Crashes, restarts and other events, newest first. Null unless the request has a name or is for
+    /// <c>--check</c>. For <c>--check</c> and other brief requests, the only events are failed last runs.</summary>
     public IReadOnlyList<EventRow>? Events { get; init; }
 
     /// <summary>The service's last one-off run on a host, if it failed. This does not count as trouble.</summary>

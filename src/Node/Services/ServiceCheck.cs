@@ -17,14 +17,15 @@ internal sealed record Objection(ServiceRow Service, ContainerRow Container)
 /// <param name="IsPartial">The list is incomplete.</param>
 internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Doubts, int Judged, bool IsPartial)
 {
-    /// <summary>The containers that were stopped on purpose. If nothing else runs, they count as failures
-    /// instead.</summary>
+    /// <summary>The containers that were stopped on purpose. They count as failures instead if the list is complete,
+    /// and no other container is up, failing or undecided.</summary>
     public List<Objection> Stopped { get; init; } = [];
 
     /// <summary>The containers that exited successfully, which passes the check.</summary>
     public List<Objection> Finished { get; init; } = [];
 
-    /// <summary>A node watches systemd, whose units count only if they are named.</summary>
+    /// <summary>Whether the check was given no name although a node watches systemd. A check covers a unit only if the
+    /// unit is named.</summary>
     public bool HasUnits { get; init; }
 
     public int Running { get; init; }

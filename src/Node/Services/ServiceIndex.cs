@@ -75,8 +75,9 @@ internal sealed class ServiceIndex
     private string? FindLabelledProject(InstancePart container, HashSet<string> composeProjects)
     {
         if (_byContainer.TryGetValue(container.Name, out var own)) return own.Project.Length > 0 ? own.Project : null;
-        // Use the project label of the service's lines only if it has one value, which is not the Compose project of
-        // any container. Users may set such a label for another purpose.
+        // No line has this container's name in its labels, so use the project label of the service's lines that name no
+        // container. Do that only if the label has a single value, which is not the Compose project of any container,
+        // because users may set such a label for another purpose.
         var projects = _byName[GetName(container)].Where(origin => origin.Container.Length == 0)
             .Select(origin => origin.Project).Where(project => project.Length > 0).Distinct().ToList();
         return projects.Count == 1 && !composeProjects.Contains(projects[0]) ? projects[0] : null;

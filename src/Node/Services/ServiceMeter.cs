@@ -23,8 +23,9 @@ internal sealed class ServiceMeter(TimeProvider time)
 
     private const int CatchUpBytesMin = 64 * 1024;
 
-    /// <summary>For this long after the node's start, lines that a file already contained count as old. Later, a small
-    /// fragment from the beginning of a file means that the file is new.</summary>
+    /// <summary>For this long after the node's start, all lines that a file already had when Weir opened it count as
+    /// old, and are excluded from the rates. After that, a fragment of such lines below <see cref="CatchUpBytesMin"/>
+    /// is assumed to come from a newly created file, and is counted.</summary>
     private static readonly TimeSpan DiscoveryTime = TimeSpan.FromSeconds(15);
 
     /// <summary>For this long after a start, old lines count as catching up, and are excluded from the rates.</summary>

@@ -151,8 +151,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
         async Task<List<InstancePart>?> ListAsync(IServicePlatform platform)
         {
-            // This request comes from weir services --check, so refresh the platform's state first. A cached state
-            // could be from before a deploy.
+            // A brief request for one name comes from weir services NAME with --check or --quiet. Refresh the
+            // platform's state first, because a check must not judge a cached state from before a deploy.
             if (wanted.OnlyNames && wanted.Name.Length > 0)
             {
                 var isCurrent = await platform.CatchUpAsync(wanted.Name);
@@ -163,7 +163,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         }
     }
 
-    /// <returns>The instances that run on this node.</returns>
+    /// <returns>The containers and systemd units of this node. A unit is left out unless it has lines, is in trouble,
+    /// or is named in the request.</returns>
     private static List<InstancePart> SelectContainers(List<InstancePart> all, ServiceIndex index, ListServices wanted)
     {
         var instances = all.Where(instance => instance.Platform != PlatformKind.Kubernetes && IsListed(instance))

@@ -32,13 +32,14 @@ internal static class ServiceRows
         List<NodeServices> answers = [.. nodes];
         var shares = ListShares(answers, findings);
         var absence = new GoneServices(answers);
-        // For a check, prefer the matches that have containers. After a change of labels, a service that has only old
-        // lines could otherwise hide them.
+        // For a check, prefer the matches that have containers. After the labels of a service have changed, its old
+        // name can still have lines but no containers, and that match must not hide the containers.
         var withContainers = shares.FindAll(share =>
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
         var candidates = withContainers.Count > 0 ? withContainers : shares;
         var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
-        // If a check names a task run whose pod is gone, the task's other pods must not be judged in its place.
+        // If a check names one run of a scheduled task, such as an Airflow pod, and that pod is gone, the task's other
+        // pods must not be judged in its place.
         if (isCheck && best == NameMatch.TaskRun) shares.RemoveAll(share => share.IsOfCluster);
         // If the best match has no containers, match aliases too. Log files with the label job=nginx must not hide that
         // nginx.service has failed.
@@ -143,8 +144,9 @@ internal static class ServiceRows
         if (label is not null) return [FilterTerms.Create(label, row.Project ?? "")];
         var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
         if (labels.Count == 1) return [FilterTerms.Create("container", labels[0])];
-        // To select lines without a project, exclude PROJECT/NAME with a regular expression. Older nodes do not
-        // understand the shorter service=/NAME, whereas this term merely excludes nothing on them.
+        // This row has no project, so exclude the services named PROJECT/NAME with a regular expression. The shorter
+        // term service=/NAME is avoided because older nodes do not understand it. On those nodes, the regular
+        // expression merely excludes nothing.
         var hasOnlyLines = row.ContainerNames.Count == 0 && shares.TrueForAll(share => share.Node.Report.HasProjects);
         if (hasOnlyLines && row.Project == "") return [$"service!~{LogFilter.Quote($".+/{Regex.Escape(row.Name)}")}"];
         var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);

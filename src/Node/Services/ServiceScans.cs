@@ -30,7 +30,8 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
     /// <summary>A result is cached for this many times the duration of its scan, however many clients ask.</summary>
     private const int RestFactor = 10;
 
-    /// <summary>Younger lines are still in transit, and do not count as a backlog.</summary>
+    /// <summary>The spool is scanned for a backlog only if a lane has data of at least this age. Otherwise its lines
+    /// are considered to be in transit. A scan counts all waiting lines, whatever their age.</summary>
     private static readonly TimeSpan BacklogAgeMin = TimeSpan.FromSeconds(5);
 
     private long _scannedAt;

@@ -66,8 +66,8 @@ internal static class ServiceSelection
         var name = wanted.StartsWith(scope, StringComparison.Ordinal) ? wanted[scope.Length..] : wanted;
         if (part.PodGroups.Any(group => PodNames.IsFormerName(name, group))) return NameMatch.Container;
 
-        // If the part has only lines, match by the task's name, because the lines do not have the name of each run's
-        // pod.
+        // Lines are reported for a scheduled task as a whole, not for the pod of each run. So if the part has only
+        // lines, it matches when the requested name has the form of one of that task's runs.
         var isRun = part.Containers.Count == 0 && part.PodGroups.Any(group => PodNames.IsRunOf(name, group));
         return isRun ? NameMatch.TaskRun : NameMatch.None;
     }

@@ -15,7 +15,7 @@ namespace Weir.Node.Services;
 
 /// <summary>Registers the command and the API for the state of the fleet's services, which is computed on
 /// request.</summary>
-/// <param name="getAlerts">Returns null in a trial.</param>
+/// <param name="getAlerts">Returns null in a test run, such as a validation, and until the node is built.</param>
 internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [ServicesCommand.Create()];

@@ -26,7 +26,7 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
     /// show.</summary>
     private static readonly TimeSpan FirstWaitMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A result that was due for renewal this long ago is no longer shown.</summary>
+    /// <summary>How long the last scan's result is still shown after its cache time has expired.</summary>
     private static readonly TimeSpan OverdueMax = TimeSpan.FromMinutes(5);
 
     private Task _scanning = Task.CompletedTask;
@@ -68,8 +68,8 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
             Bytes = tallies.Sum(tally => tally.Bytes),
             FirstLineAgeMs = GetAgeMs(first),
             LastLineAgeMs = GetAgeMs(tallies.Max(tally => tally.Last)),
-            // The store's reserve keeps the lines of small services for longer, so their counts can reach back further
-            // than the other services' counts.
+            // When the store deletes its oldest lines, it keeps those of small services for longer. So a service's
+            // counts can reach back beyond the time from which the store has all lines.
             CoveredMs = GetAgeMs(Math.Min(first, scan.CompleteFrom)),
         };
 

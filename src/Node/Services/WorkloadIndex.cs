@@ -11,8 +11,8 @@ internal sealed class WorkloadIndex
 {
     private readonly HashSet<ServiceKey> _workloads = [];
 
-    /// <summary>The name of the row for each workload that is listed under another name, such as the pod of a
-    /// task.</summary>
+    /// <summary>Maps a workload to the name of its row in the list, if the two differ. For example, each pod of an
+    /// Airflow task is its own workload, but all are listed under the task's name.</summary>
     private readonly Dictionary<ServiceKey, string> _rows = [];
 
     // These three maps give the workload's name for a pod group, an alias, or the service name in lines. The value is
@@ -85,8 +85,9 @@ internal sealed class WorkloadIndex
         {
             if (_workloads.Contains(key)) return key.Name;
             if (_byAlias.TryGetValue(key, out var aliased)) return aliased;
-            // If the pod is structured metadata and no node watches the cluster, only a stream's errors reveal its
-            // workload.
+            // If the pod's name is structured metadata instead of a label, the stream does not name its pod, but the
+            // scan for errors reports it. So use the workload of the other entries with the same service name, which
+            // works even if no node watches the cluster.
             return _byLineName.GetValueOrDefault(key);
         }
 

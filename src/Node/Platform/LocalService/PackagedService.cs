@@ -5,8 +5,9 @@ namespace Weir.Node.Platform.LocalService;
 /// <summary>Determines the role of <c>weir.service</c> on a host that also has Promtail or Alloy.</summary>
 internal static class PackagedService
 {
-    /// <summary>The script that decides at each start of <c>weir.service</c> whether the service is idle. It is called
-    /// here too, so that the rule exists only once.</summary>
+    /// <summary>The script that runs before each start of <c>weir.service</c>, and decides whether the administrator
+    /// uses that service beside a unit that was taken over. This class calls the same script, so that the rule exists
+    /// only once.</summary>
     private const string Script = "/usr/share/weir/restart-takeover";
 
     /// <summary>Whether the administrator runs <c>weir.service</c> as a separate Weir. Its environment file then

@@ -4,9 +4,10 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.LocalService;
 
-/// <summary>The unit that a command is about.</summary>
-/// <param name="HasSocket">systemd holds the port, so a connection would start the unit and wait for it.</param>
-/// <param name="Others">The other units that run Weir or have failed to. Stopped ones do not count.</param>
+/// <summary>The systemd unit of the local Weir that a command should use.</summary>
+/// <param name="HasSocket">Whether <c>weir.socket</c> listens at the address. A connection would then start the unit
+/// and wait for it.</param>
+/// <param name="Others">The other units that run Weir or have failed to. Stopped units do not count.</param>
 internal sealed record FoundService(ServiceUnit Unit, bool HasSocket, IReadOnlyList<ServiceUnit> Others)
 {
     /// <param name="role">What the command does with <see cref="Unit"/>, such as "answers".</param>
@@ -28,8 +29,10 @@ internal static class ServiceFinder
     public static bool HasTakeover() =>
         HasSystemd && Directory.Exists(Installation.UnitFolder) && ListTakenOver().Any();
 
+    /// <summary>Finds the systemd unit of the local Weir that a command should use.</summary>
     /// <param name="given">The address from the command line; null if there is none.</param>
-    /// <returns>Null if no unit is concerned, or if this user cannot ask systemd.</returns>
+    /// <returns>Null if this host has no such unit, if no unit serves the given address, or if this user cannot ask
+    /// systemd.</returns>
     public static async Task<FoundService?> FindAsync(Uri? given)
     {
         if (given is { IsLoopback: false } || !HasSystemd) return null;

@@ -24,8 +24,8 @@ internal sealed class ServiceHandler : DelegatingHandler
         sockets.UseProxy = false;
         sockets.AllowAutoRedirect = false;
         sockets.ConnectCallback = (_, cancel) => ConnectAsync(cancel);
-        // Any certificate is accepted, because few name 127.0.0.1, and having a token means that the kernel has
-        // confirmed who owns the listener.
+        // With a token, accept any server certificate, because few certificates name 127.0.0.1. This is safe, because
+        // the token is read only from a process of the unit that owns the listening socket.
         if (_token is not null)
             sockets.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => _token is not null;
         InnerHandler = sockets;

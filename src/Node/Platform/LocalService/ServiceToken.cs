@@ -17,7 +17,9 @@ internal static partial class ServiceToken
     private const uint CloseOnExec = 1;
     private const int Length = 64;
 
-    /// <returns>Holds the token until it is disposed. Null if the kernel refuses; commands then need a token.</returns>
+    /// <summary>Writes the token to a memory file, where root's commands can read it.</summary>
+    /// <returns>The file, which exists until it is disposed. Null if the kernel cannot create it; root's commands then
+    /// need their own credentials, like those of other users.</returns>
     public static SafeFileHandle? Publish(string token)
     {
         var descriptor = CreateMemoryFile(Name, CloseOnExec);

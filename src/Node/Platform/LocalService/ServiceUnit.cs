@@ -36,7 +36,8 @@ internal sealed class ServiceUnit(string shown)
 
     public string Name => this["Id"];
 
-    /// <summary>The installation from which the commands in messages about this service are derived.</summary>
+    /// <summary>Describes how this Weir is installed: as the packaged service, or in a unit that was taken over.
+    /// Messages use it to suggest the right commands, such as the one for a restart.</summary>
     public Installation Installation => Name == Packaged ? Installation.Package
         : new(InstallationKind.TakenOver) { Unit = Path.GetFileNameWithoutExtension(Name) };
 

@@ -53,7 +53,8 @@ internal static partial class UnitText
     public static string WriteEnvironment(IEnumerable<KeyValuePair<string, string>> variables) =>
         string.Concat(variables.Select(variable => $"{variable.Key}={Quote(variable.Value)}\n"));
 
-    /// <summary>Splits a value as <c>$NAME</c> in a command line does.</summary>
+    /// <summary>Splits a text into words at unquoted whitespace, and removes the quotes and escapes. systemd does this
+    /// with the value of <c>$NAME</c> in a command line.</summary>
     public static IEnumerable<string> SplitWords(string text) => Word().Matches(text)
         .Select(word => string.Concat(word.Groups["part"].Captures.Select(part => Unescape(part.Value))));
 

@@ -7,9 +7,10 @@ namespace Weir.Node.Platform.Logging;
 
 /// <summary>Weir's JSON settings. Characters are escaped as little as possible, for readability, which is safe because
 /// no web page shows the JSON without escaping it.</summary>
-/// <remarks>Types are written and read by generated code: <see cref="JsonTypes"/> lists them. Only structs,
-/// such as <see cref="JsonElement"/>, are deserialized asynchronously. Classes share their generic code, so one such
-/// call for a class adds state machines for all of them to the type tables of the native build: 2.3 MiB.</remarks>
+/// <remarks>Types are written and read by generated code: <see cref="JsonTypes"/> lists them. Deserialize only structs,
+/// such as <see cref="JsonElement"/>, asynchronously. All classes share one instantiation of generic code, so a single
+/// asynchronous call for a class makes the native build include async state machines for every class, which adds 2.3
+/// MiB to its type tables.</remarks>
 internal static class JsonText
 {
     public static JavaScriptEncoder Encoder => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
@@ -17,8 +18,8 @@ internal static class JsonText
     /// <summary>The options for responses of the admin API.</summary>
     public static JsonSerializerOptions Answers { get; } = Create(JsonNamingPolicy.SnakeCaseLower, isIndented: true);
 
-    /// <summary>The options for the responses that the web UI is built from, which it uses without
-    /// conversion.</summary>
+    /// <summary>The options for the overview that the web UI loads. Its names are camel-case, so that the UI's
+    /// JavaScript can use them without conversion.</summary>
     public static JsonSerializerOptions PageAnswers { get; } = Create(JsonNamingPolicy.CamelCase, isIndented: true);
 
     /// <summary>The options for JSON that other programs write and read: camel-case names, and no line

@@ -10,10 +10,10 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Platform.Logging;
 
 /// <summary>Sends Weir's own log lines to the receivers of <c>logging.write_to</c>.</summary>
-/// <remarks>This is the only source that may lose lines, because a log that waited for its own delivery could stop the
-/// node. Lines that do not fit into the queue are counted. Messages that the receivers' stages log about these lines
-/// are not sent again, which would loop forever. Messages of their destinations are throttled like all
-/// others.</remarks>
+/// <remarks>This source applies no backpressure, because a log that waited for its own delivery could stop the node.
+/// When the queue is full, the oldest lines are dropped and counted. Messages that the receivers' stages log about
+/// these lines are not sent again, which would loop forever. Messages that the destinations log are sent, and are
+/// throttled like all others.</remarks>
 internal sealed class OwnLogSource
 {
     /// <summary>The capacity of the queue, in lines.</summary>

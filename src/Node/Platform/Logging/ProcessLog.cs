@@ -43,8 +43,8 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
 
     public LogSeverity Level { get; set; } = LogSeverity.Info;
 
-    /// <summary>A level that overrides <see cref="Level"/>, which the configuration sets; null if none was
-    /// requested.</summary>
+    /// <summary>The level from <c>--log.level</c>, or null if that flag was not given. It overrides
+    /// <see cref="Level"/>, which comes from the configuration.</summary>
     public LogSeverity? LevelAsked { get; init; }
 
     public ProcessLogFormat Format { get; set; } = ProcessLogFormat.Logfmt;
@@ -76,8 +76,8 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
     }
 
     /// <inheritdoc/>
-    /// <remarks>These lines are not forwarded to <c>logging.write_to</c>, because entries that come from there would
-    /// loop forever.</remarks>
+    /// <remarks>These lines are not forwarded to <c>logging.write_to</c>. If that setting led to <c>loki.echo</c>, each
+    /// printed entry would otherwise be printed again, forever.</remarks>
     public void Print(string component, string message, params ReadOnlySpan<LogField> fields)
     {
         if (!IsEnabled(LogSeverity.Info)) return;

@@ -21,7 +21,8 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
     protected PolledComponent(IComponentHost host)
         : base(host) => _wake = new WakeSignal(Time);
 
-    /// <summary>The kind of a failure that carries no fault of its own.</summary>
+    /// <summary>The kind of fault that is reported when a poll fails with a <see cref="ComponentException"/> that has
+    /// no fault of its own.</summary>
     private protected virtual FaultKind FailureKind => DiscoveryFaults.FileUnusable;
 
     /// <inheritdoc/>

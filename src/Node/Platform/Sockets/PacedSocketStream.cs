@@ -5,8 +5,9 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Platform.Sockets;
 
-/// <summary>A connection that carries log lines. A read that finds no data waits for the node's next tick, while the
-/// kernel collects the lines. <see cref="ReadPace"/> decides whether it pauses, and for how long.</summary>
+/// <summary>A connection that carries log lines, and that reads them in bulk to save wakeups. A read that finds no data
+/// can pause until a timer that the node's readers share (<see cref="ReadTick"/>) fires, while the kernel buffers the
+/// lines. <see cref="ReadPace"/> decides whether the read pauses, and for how long.</summary>
 /// <remarks>TLS and HTTP run on top of this stream, so their buffers are always emptied before a pause. A pause ends
 /// early when the peer closes the connection, or when <see cref="TcpFullBytes"/> have arrived over TCP.</remarks>
 /// <seealso href="docs/decisions/0058-quiet-sockets.md"/>
@@ -20,8 +21,8 @@ internal sealed class PacedSocketStream : SequentialStream
     /// kernel's overhead.</summary>
     private const int UnixFullBytes = 128 * 1024;
 
-    /// <summary>The estimated kernel overhead per newline. An engine writes each line separately, which costs about 768
-    /// extra bytes in a Unix socket, and with chunked encoding such a write has three newlines.</summary>
+    /// <summary>The estimated kernel overhead per newline. A container engine writes each line separately, which costs
+    /// about 768 extra bytes in a Unix socket. With HTTP's chunked encoding, such a write has three newlines.</summary>
     private const int UnixBytesPerNewline = 256;
 
     /// <summary>A write of at least this size counts as a request, whose response is read at once. Shorter writes are
@@ -184,8 +185,9 @@ internal sealed class PacedSocketStream : SequentialStream
         if (isPaused) _tick.Schedule(_wake, pause);
         // Set the low-water mark only for TCP, because Linux ignores it when it polls a Unix socket.
         if (!_isUnix) SetLowWater(isPaused ? TcpFullBytes : 1);
-        // A paused Unix socket is watched only for the end of the connection. An existing watch of that kind need not
-        // be renewed, because no read would wait if it had fired.
+        // During a pause, epoll watches a Unix socket only for the end of the connection. If that one-shot watch is
+        // already set, it need not be renewed: had it fired, the connection would have ended, and no read would be
+        // waiting.
         var watchesOnlyEnd = isPaused && _isUnix;
         if (watchesOnlyEnd && _watchesOnlyEnd) return;
         SocketWatches.Shared.Watch(_socket.SafeHandle, watchesOnlyEnd ? 0 : LibC.EpollIn, _reader);

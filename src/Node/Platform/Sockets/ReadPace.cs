@@ -2,13 +2,14 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Platform.Sockets;
 
-/// <summary>Decides how long one reader pauses after it has read all available data.</summary>
-/// <remarks>A quiet reader does not pause, and neither does a busy one. Any other takes the longest pause in which,
-/// at its current rate, at most half of <paramref name="fullBytes"/> arrive.</remarks>
+/// <summary>Decides how long the reader of one socket pauses after it has read all available data.</summary>
+/// <remarks>A reader does not pause if it is quiet (it has had no data recently), or if it is busy. Otherwise it takes
+/// the longest pause in which, at its current rate, at most half of <paramref name="fullBytes"/> arrive.</remarks>
 /// <param name="fullBytes">A reader that finds this many bytes at once counts as busy.</param>
 internal sealed class ReadPace(ReadTick tick, int fullBytes)
 {
-    /// <summary>After this long without data a reader is quiet, even if others are not.</summary>
+    /// <summary>After this long without data, a reader stops pausing and reads its next data at once, even if the
+    /// node's other readers still receive data.</summary>
     public static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(3);
 
     /// <summary>After a quiet period, this many reads measure the rate before the first pause.</summary>

@@ -8,8 +8,8 @@ namespace Weir.Node.RemoteConfig.Managed;
 /// <param name="Files">For an apply: texts by file name.</param>
 /// <param name="Revision">For a rollback: its target; null for the previous revision.</param>
 /// <param name="User">The user name that the client claims. The history also records the token.</param>
-/// <param name="Yes">The value of <c>--yes</c>. Null if the client is version 0.3.0, which handles that flag
-/// itself.</param>
+/// <param name="Yes">For an apply: the value of <c>--yes</c>. A client of version 0.3.0 sends null, because it handles
+/// that flag itself.</param>
 internal sealed record ConfigChange(
     Dictionary<string, string>? Files = null, double TrialSeconds = ConfigChange.TrialSecondsDefault,
     string? Revision = null, string? User = null, bool? Yes = null, IReadOnlyList<string>? Canary = null,

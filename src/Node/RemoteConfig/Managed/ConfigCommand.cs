@@ -10,14 +10,15 @@ namespace Weir.Node.RemoteConfig.Managed;
 /// <summary><c>weir config</c>: changes the configuration of managed hosts.</summary>
 internal static class ConfigCommand
 {
-    /// <summary>Shows the operator the plan's warnings.</summary>
-    /// <param name="sampleMax">How long a host may sample while the revision would drop all of its lines.</param>
+    /// <summary>Plans a revision on the hosts before it is applied, and shows the operator the warnings.</summary>
+    /// <param name="sampleMax">The longest time for which a host keeps sampling lines if the revision would drop every
+    /// line that it has sampled so far.</param>
     /// <returns>Whether the revision needs <c>--yes</c>.</returns>
     public delegate Task<bool> Review(
         AdminClient client, Revision revision, TimeSpan sampleMax, CancellationToken cancel);
 
-    /// <param name="plan">The <c>plan</c> subcommand. It and <paramref name="review"/> are passed in because their
-    /// folder depends on this one.</param>
+    /// <param name="plan">The <c>plan</c> subcommand. It and <paramref name="review"/> are passed in because they are
+    /// implemented in <c>Checking/Planning</c>, which depends on this namespace.</param>
     public static Command Create(Command plan, Review review) =>
         new("config", "Plan, apply and roll back the configuration of managed hosts.")
         {

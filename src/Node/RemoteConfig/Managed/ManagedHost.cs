@@ -10,7 +10,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.RemoteConfig.Managed;
 
 /// <summary>The result of planning a revision on a host's own lines.</summary>
-/// <param name="Objection">Why the host must not load it without consent; null if it may.</param>
+/// <param name="Objection">Why the host should not load the revision, for example because it would deliver no lines;
+/// null if there is no such reason. <c>weir config apply --yes</c> overrides an objection.</param>
 internal sealed record RevisionForecast(Fault? Objection, bool HasLines)
 {
     /// <summary>False if the host had no lines that show whether the revision would deliver any.</summary>
@@ -218,7 +219,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         var forecast = (hasTrial || needsConsent) && order.File.Length > 0
             ? await node.ForecastAsync(order, cancel) : new RevisionForecast(null, HasLines: false);
         var expectsData = await measuring && forecast.Objection is null;
-        // A sample without lines does not overturn an earlier objection that was based on lines.
+        // If the host declined this file earlier because it would deliver no lines, keep declining it while the new
+        // sample is inconclusive, for example because no lines arrived.
         var isStillDeclined = refusal?.Fault.Kind == RolloutFaults.StopsDelivery && !forecast.IsConclusive;
         var objection = isStillDeclined ? refusal!.Fault : forecast.Objection;
         if (needsConsent && objection is not null)
@@ -233,7 +235,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
             () => LoadAsync(node, _good, cancel), expectsData, cancel);
         await files.StoreLeftoversAsync(node.Trial.ListLeftovers());
         if (fault is not null) return fault;
-        // Without a trial, report that this host had lines, so that the rollout does not wait for another canary.
+        // A rollout waits for another canary if the canaries had no lines during their trial. Without a trial, report
+        // that this host had lines, so that the rollout does not wait.
         _hadLines = !hasTrial || node.Trial.ReadTraffic().SpooledLines > before.SpooledLines;
         await KeepAsync(order, order.ConsentMs <= 0 || forecast.HasLines ? null : isChanged ? new(before) : _watch);
         return null;

@@ -25,7 +25,8 @@ internal sealed class HostPlan
     /// <summary>The tallies, by each service's name in the running configuration.</summary>
     public Dictionary<string, ServiceTally> Services { get; set; } = [];
 
-    /// <summary>Why the host needs consent to load the candidate; null if it does not. Not serialized.</summary>
+    /// <summary>Why the host would decline the candidate unless it is applied with <c>--yes</c>, for example because it
+    /// would deliver no lines; null if there is no such reason. Not serialized.</summary>
     internal Fault? Objection { get; set; }
 
     /// <summary>Whether more lines could not change <see cref="Objection"/>. Not serialized.</summary>

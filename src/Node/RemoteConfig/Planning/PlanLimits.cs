@@ -13,7 +13,8 @@ internal static class PlanLimits
     /// command waits.</summary>
     public const int SampleSecondsMax = 60;
 
-    /// <summary>The most plans that may run on one node at a time.</summary>
+    /// <summary>The most requested plans that may run on one node at a time. The plan that a managed host runs itself
+    /// before it loads a revision does not count.</summary>
     public const int ConcurrentMax = 3;
 
     public const int SampledHostsDefault = 20;

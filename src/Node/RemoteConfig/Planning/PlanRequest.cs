@@ -7,11 +7,13 @@ using Weir.Routing.Fleet;
 
 namespace Weir.Node.RemoteConfig.Planning;
 
-/// <summary>The body of both plan routes.</summary>
+/// <summary>The body of a request to plan a configuration, either for a fleet (<c>/api/v1/config/plan</c>) or for one
+/// node (<c>/api/v1/plan</c>).</summary>
 /// <param name="Files">Texts by file name.</param>
 /// <param name="Hosts">How many hosts to sample.</param>
 /// <param name="Proof">Only for the plan of one node. It proves that the caller may configure that node.</param>
-/// <param name="SampleSecondsMax">How long a host may repeat its sample while the candidate drops all of it.</param>
+/// <param name="SampleSecondsMax">The longest time for which a host keeps sampling lines if the new configuration would
+/// drop every line that it has sampled so far.</param>
 internal sealed record PlanRequest(
     Dictionary<string, string> Files, double SampleSeconds = PlanLimits.SampleSecondsDefault,
     int Hosts = PlanLimits.SampledHostsDefault, string? Proof = null, double SampleSecondsMax = 0)

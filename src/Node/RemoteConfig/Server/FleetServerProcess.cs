@@ -36,7 +36,7 @@ internal static class FleetServerProcess
     {
         var time = TimeProvider.System;
         using var stop = new StopSignals(cancel);
-        StorageFolder.CloseWhatIsMade(); // configurations may hold credentials
+        StorageFolder.CloseWhatIsMade(); // make new files private, because configurations may hold credentials
         try
         {
             if (!Directory.Exists(settings.Folder))
