@@ -5,8 +5,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Settings;
 
-/// <summary>The <c>--cluster.*</c> flags. Two of them have the same names as in Alloy, and have no effect on a
-/// standalone node.</summary>
+/// <summary>The <c>--cluster.*</c> flags. Alloy also has <c>--cluster.name</c> and <c>--cluster.node-name</c>. In Weir,
+/// these two have no effect on a standalone node.</summary>
 internal sealed class ClusterFlags
 {
     private readonly Option<string?> _broker = Text(

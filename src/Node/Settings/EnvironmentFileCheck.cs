@@ -3,7 +3,8 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Settings;
 
-/// <summary>Reports the mistakes in an environment file of systemd. It shows no part of a line.</summary>
+/// <summary>Reports the mistakes in a systemd environment file. The findings never quote a line, because it may contain
+/// a secret.</summary>
 internal static class EnvironmentFileCheck
 {
     public const string UnusedCode = "unused-variable";

@@ -31,8 +31,8 @@ internal sealed record NodeSettings(
     string? Path, string? HostFolder, ConfigurationFormat Format, IPEndPoint? Address, string? TokenFile,
     string StoragePath, long SpoolBytesMax, bool? StoreEnabled, Stability Stability, ClusterOverrides Cluster)
 {
-    /// <summary>The smallest spool. It is four times the data that sources may queue for one commit, which must fit
-    /// into an empty spool.</summary>
+    /// <summary>The minimum of <c>--spool.max-bytes</c> and <c>--store.max-bytes</c>. It is four times
+    /// <c>SpoolOptions.BytesMin</c>, the space that one commit may need in an empty spool.</summary>
     public const long SpoolBytesMin = 32L << 20;
 
     /// <summary>The listen address in Promtail's examples: port 9080 on all interfaces.</summary>
@@ -64,7 +64,8 @@ internal sealed record NodeSettings(
     /// <summary>How long the store keeps a copy of the lines that the node sends, or null if it keeps none.</summary>
     public CopyRetention? Retention { get; init; }
 
-    /// <summary>The given flags that also have a variable.</summary>
+    /// <summary>The flags on the command line that have an equivalent environment variable, which they
+    /// override.</summary>
     public IReadOnlyList<VariableOverride> Overrides { get; init; } = [];
 
     /// <summary>Additional host names that the admin endpoint accepts in requests.</summary>
@@ -82,7 +83,8 @@ internal sealed record NodeSettings(
     /// <summary>Alloy's <c>--cluster.enabled</c> is set.</summary>
     public bool ExpectsPeers { get; init; }
 
-    /// <summary>Why the storage path is unsafe, for <c>weir status</c>; null if it is safe.</summary>
+    /// <summary>Why the storage path is unsafe, for <c>weir status</c>. Null if it is safe, or if it is in a scratch
+    /// folder, for which the warning is only logged.</summary>
     public Fault? StorageWarning { get; init; }
 
     /// <summary>The value of <c>--hostname.form</c>. If null, the storage determines the form.</summary>
@@ -117,7 +119,10 @@ internal sealed record NodeSettings(
         ?? (StoragePath.Length > 0 && SpoolDefaults.KeepsShortHostName(SpoolPath)
             ? HostNameForm.Short : HostNameForm.Full);
 
-    /// <returns>Null unless the storage makes labels differ from Alloy's, and the operator has not chosen.</returns>
+    /// <summary>Returns a note if an existing storage keeps the node on the short host name, so that its labels differ
+    /// from those that Alloy would set.</summary>
+    /// <returns>Null if both forms give the same labels, if the full form is in use, or if <c>--hostname.form</c> is
+    /// given.</returns>
     public Fault? FindHostNameNote()
     {
         var used = HostName.Read(FindHostNameForm());

@@ -215,8 +215,9 @@ internal sealed class RunFlags
 
         var (storage, alloy) = _storage.Value(parsed, dialect);
         if (!TryReadServer(parsed, path, out var server, out problem)) return false;
-        // Run a local copy of a remote configuration. Promtail's default storage depends on that file, so use the
-        // folder "weir" in that case.
+        // The node runs a local copy of a remote configuration, which it keeps in the storage folder. With Promtail's
+        // command line, the storage folder may be unknown until the configuration is read. The copy then goes into the
+        // folder "weir".
         if (server is not null) path = Path.Combine(storage.Length > 0 ? storage : "weir", StorageFolder.CopyOfRemote);
         var cluster = _cluster.Value(parsed).Over(ClusterOverrides.Of(Environment.GetEnvironmentVariable));
         if (!_cluster.TryReadFleet(parsed, cluster.NodeName, out var fleet, out problem)
@@ -230,7 +231,7 @@ internal sealed class RunFlags
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             Overrides = [.. ListOverrides(parsed)],
             PathPrefix = parsed.GetValue(_pathPrefix) ?? "", GivenHostNameForm = ReadHostNameForm(parsed),
-            // In place of Alloy or Promtail, /metrics needs no token, because existing scrapers have none.
+            // When Weir replaces Alloy or Promtail, /metrics needs no token, because the existing scrapers send none.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,
         };
         return true;

@@ -7,7 +7,7 @@ namespace Weir.Node.Settings;
 internal sealed record ServiceSettings(
     NodeSettings Node, IReadOnlyDictionary<string, string> Variables, IReadOnlyList<Diagnostic> Findings);
 
-/// <summary>Gives this process the environment of the local service.</summary>
+/// <summary>Gives this process the environment of the local Weir service, as systemd would start it.</summary>
 /// <returns>The service's settings; null if there is no service.</returns>
-/// <exception cref="IOException">Its command line is invalid or unknown.</exception>
+/// <exception cref="IOException">The service's command line is invalid or unknown.</exception>
 internal delegate Task<ServiceSettings?> AdoptService(TextWriter warnings);

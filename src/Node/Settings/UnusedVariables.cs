@@ -126,7 +126,9 @@ internal sealed class UnusedVariables
         return node.Overrides.FirstOrDefault(other => other.Variable == name && other.Value != value)?.Setting;
     }
 
-    /// <returns>The variable without which this one has no effect, if it is not set.</returns>
+    /// <summary>Finds an unset variable that the variable <paramref name="name"/> needs in order to have an effect. For
+    /// example, a Loki user name needs the Loki URL.</summary>
+    /// <returns>Null if no needed variable is missing.</returns>
     private string? FindMissing(string name, VariableContext node)
     {
         var lacksReceivers = node.Alerting?.Receivers.Count == 0;
@@ -136,7 +138,8 @@ internal sealed class UnusedVariables
             WeirVariables.LokiPassword => IsSet(WeirVariables.LokiUrl) ? WeirVariables.LokiUser : WeirVariables.LokiUrl,
             WeirVariables.NotifyType when node.Alerting is not null => WeirVariables.NotifyUrl,
             WeirVariables.ExternalUrl when lacksReceivers => WeirVariables.NotifyUrl,
-            // The word "errors" adds a rule, whose alerts are listed even without a receiver.
+            // If the value includes "errors", the variable has an effect even without a receiver: it adds an alert
+            // rule, whose alerts are still listed.
             WeirVariables.NotifyOn when lacksReceivers
                 && !NotifyOn.Parse(_values[name], []).HasFlag(NotifyTopics.Errors) => WeirVariables.NotifyUrl,
             WeirVariables.ClusterAttribute when node.Role == NodeRole.Host && node.IsManaged is null =>

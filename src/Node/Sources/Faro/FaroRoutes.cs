@@ -9,8 +9,9 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Faro;
 
 /// <summary>The HTTP routes of <c>faro.receiver</c>.</summary>
-/// <remarks>Responds with 202 once the data is in the spool. Otherwise it responds with 503, so that the page retries.
-/// A retry joins the first attempt if that is still in the pipeline.</remarks>
+/// <remarks>Responds with 202 once the data is in the spool. If the data does not get there in time, it responds with
+/// 503, so that the browser retries. If the first attempt is still in the pipeline, the retry waits for its outcome
+/// instead of adding the data again.</remarks>
 internal sealed class FaroRoutes(
     IComponentHost host, PushIntake intake, FaroMetrics metrics, Func<FaroSettings> current)
 {

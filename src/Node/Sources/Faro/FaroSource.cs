@@ -78,7 +78,7 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
         return new HttpListenerPlan(address, settings, () => routes.Map, warning);
     }
 
-    /// <summary>Sends the lines and the traces of a request to separate receivers, under one position.</summary>
+    /// <summary>Sends the lines of a request to the log receivers, and its traces to the trace receivers.</summary>
     private sealed class FaroTarget(Func<FaroOutputOptions> output) : IPushTarget
     {
         private readonly LinesTarget _lines = new(() => output().Logs);

@@ -86,7 +86,8 @@ internal sealed record FileLogOptions : IValidated
     [Argument("fingerprint_size")]
     public ByteSize FingerprintSize { get; init; } = new(1024);
 
-    /// <summary>Has no effect, and causes a warning: each file stays open, so that no rotation is missed.</summary>
+    /// <summary>Has no effect: each file stays open, so that no rotation is missed. A value below the default causes a
+    /// warning.</summary>
     [Range(Min = "1")]
     [Argument("max_concurrent_files")]
     public int FilesMax { get; init; } = FilesDefault;

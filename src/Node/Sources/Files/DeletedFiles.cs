@@ -117,8 +117,9 @@ internal sealed class DeletedFiles(
         }
     }
 
-    /// <returns>Returns the folder, or its nearest ancestor, that is a root; null if there is none. A root is the
-    /// folder of a glob before its first wildcard.</returns>
+    /// <returns>The folder or its nearest ancestor that is among <paramref name="roots"/>; null if there is none. A
+    /// root is the folder before a glob's first wildcard, such as <c>/var/log</c> in
+    /// <c>/var/log/*/app.log</c>.</returns>
     private static string? FindRoot(string? folder, HashSet<string> roots)
     {
         while (folder is not null && !roots.Contains(folder)) folder = Path.GetDirectoryName(folder);

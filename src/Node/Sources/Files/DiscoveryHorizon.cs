@@ -35,7 +35,8 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
     /// that is later.</summary>
     public long ThisRun => UnixNanoseconds.Of(time.GetUtcNow() - (IsSettled ? DiscoveryDelayMax : Uptime));
 
-    /// <summary>Like <see cref="ThisRun"/>, but files created during the preceding downtime count as new too.</summary>
+    /// <summary>Like <see cref="ThisRun"/>, but in the first 10 minutes of a run, files that were created while the
+    /// component was stopped count as new too.</summary>
     public long AllRuns => IsSettled ? ThisRun : Math.Min(ThisRun, _earlierRuns);
 
     private TimeSpan Uptime => time.GetElapsedTime(_startedAt);

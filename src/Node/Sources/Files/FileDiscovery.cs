@@ -19,7 +19,8 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     /// <inheritdoc cref="GlobScanner.Stalled"/>
     public int Stalled => _scanner.Stalled;
 
-    /// <summary>The paths that the component follows, if they can differ from the last scan's results.</summary>
+    /// <summary>The paths that the component currently tails. A newly configured glob uses those that it matches until
+    /// its first scan returns. If null, the targets of the last scan are used instead.</summary>
     public IEnumerable<string>? Followed { private get; set; }
 
     /// <summary>Returns a fault for each glob whose scan hangs. Thread-safe.</summary>

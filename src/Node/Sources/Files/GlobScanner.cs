@@ -48,8 +48,8 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
             cancel.ThrowIfCancellationRequested();
         }
 
-        // Sum the pauses that the scanned globs require. Stalled globs are left out, because each waits out its pause
-        // separately.
+        // Each glob requires a pause in proportion to the cost of its scan, so return their sum. Stalled globs are left
+        // out, because each waits out its pause separately.
         var ticks = globs.Where(glob => !_stalls.ContainsKey(glob)).Sum(glob => glob.Pause.Ticks);
         return ScanPause.Limit(TimeSpan.FromTicks(ticks));
     }

@@ -46,8 +46,8 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
         var maps = new Dictionary<string, SourceMap>(StringComparer.Ordinal);
         foreach (var (script, loading) in loads)
         {
-            // Use the maps that have finished loading. Awaiting one throws only because of a bug, or after a stop,
-            // which is excluded here.
+            // Use only the maps that have finished loading. A load throws if the cache was disposed, so skip all loads
+            // in that case. Any other exception is a bug.
             if (loading.IsCompleted && !_stop.IsCancellationRequested && await loading is { } map) maps[script] = map;
         }
 

@@ -10,9 +10,13 @@ internal static class DatedLines
 {
     private const int AscendingLinesMin = 20;
 
-    /// <param name="equal">A sample of the lines that would be skipped, including the first and last ones.</param>
-    /// <param name="following">The next lines, among which the old content ends at an unknown place.</param>
-    /// <param name="lastWrite">The modification time of the old content.</param>
+    /// <summary>Judges from their timestamps whether the lines that a new file shares with an old one are the same
+    /// events, and so can be skipped.</summary>
+    /// <param name="equal">A sample of the lines that both files are known to have, including the first and last
+    /// ones.</param>
+    /// <param name="following">The lines after those. The old file may have had some of them too, but it is unknown how
+    /// many.</param>
+    /// <param name="lastWrite">The modification time of the old file.</param>
     public static SkipEvidence FindEvidence(
         IEnumerable<string> equal, IEnumerable<string> following, DateTimeOffset lastWrite)
     {

@@ -10,9 +10,12 @@ namespace Weir.Node.Sources.Files.Identity;
 /// then cannot be a later rotation of that log.</param>
 internal readonly record struct ExclusionEvidence(bool HasGenerationName, bool IsContemporary);
 
-/// <summary>The newest file of a path that is open and has lines or was rotated.</summary>
-/// <param name="File">Default if there is none. Its path is null if it is not in the listing.</param>
-/// <param name="SeenUntil">Every generation that was created before this time is known. In Unix nanoseconds.</param>
+/// <summary>The file that a tail is following, against whose times an excluded file is compared. It is the tail's
+/// newest open file from which lines were read, or which was rotated.</summary>
+/// <param name="File">Default if there is no such file. Its path is null if the folder listing does not contain
+/// it.</param>
+/// <param name="SeenUntil">The tail knows all current and rotated files of its path that were created before this time.
+/// In Unix nanoseconds.</param>
 internal readonly record struct FollowedFile(Sibling File, long SeenUntil);
 
 /// <summary>Distinguishes rotated files that an exclusion such as <c>*.gz</c> happens to cover from files that it is

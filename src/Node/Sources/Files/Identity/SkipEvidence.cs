@@ -3,7 +3,7 @@ namespace Weir.Node.Sources.Files.Identity;
 /// <summary>Why lines that equal those of an earlier file may be skipped.</summary>
 internal enum SkipEvidence : byte
 {
-    /// <summary>A job may have printed them again, so they are read.</summary>
+    /// <summary>There is no evidence. A job may have printed the same lines again, so the lines are read.</summary>
     None,
 
     /// <summary>The file is the earlier file with other device or inode numbers, as after a remount or a move to

@@ -46,9 +46,9 @@ internal readonly record struct FilePlace(
     public const int TailBytesMax = 64;
     public const int MarkBytes = 64;
 
-    /// <summary>The tolerance for comparing file times: one minute, in nanoseconds. A rotated file whose last write is
-    /// at least this long before the newest file began is known to be read from its time alone. For a younger file, a
-    /// stored position must show that.</summary>
+    /// <summary>The tolerance for comparing file times: one minute, in nanoseconds. If a rotated file was last written
+    /// more than this long before the path's newest file began, its age alone shows that it need not be read. A younger
+    /// rotated file needs a stored position to show that it was read.</summary>
     public const long TimesMargin = 60_000_000_000;
 
     /// <summary>Maximum number of <see cref="Marks"/>, the checksums at offsets 64, 128, 256 and so on. The last is at

@@ -82,6 +82,6 @@ internal sealed class PlainContent(SafeFileHandle handle) : IFileContent
 
     public void Dispose()
     {
-        // The generation owns the descriptor, and also uses it for stat calls.
+        // The OpenedFile owns the descriptor, and also uses it for stat calls.
     }
 }

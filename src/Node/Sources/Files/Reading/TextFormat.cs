@@ -140,8 +140,9 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         return (line[cut] & 0xc0) == 0x80 ? length : cut;
     }
 
-    /// <returns>The offset of the last, unterminated line. If no line feed is within <see cref="LineBytesMax"/> of the
-    /// end, the end of the file.</returns>
+    /// <returns>The offset after the last line feed, where an unterminated last line starts. Only the last
+    /// <see cref="LineBytesMax"/> bytes are searched. If they have no line feed, the result is 0 for a file within that
+    /// size, and the end of the file for a larger one.</returns>
     public long LastLineStart(IFileContent content, long size)
     {
         var end = size / UnitBytes * UnitBytes;

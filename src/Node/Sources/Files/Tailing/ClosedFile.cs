@@ -25,7 +25,8 @@ internal sealed class ClosedFile(TailedPath path, ReadPart read, long sequence, 
     /// <summary>Whether the file was already unlinked when it was closed.</summary>
     public bool WasDeleted => wasDeleted;
 
-    /// <summary>Whether a tail has reopened the file, or has found that it now has other content.</summary>
+    /// <summary>Whether the file no longer needs to be watched: a tail has reopened it, it now has other content or is
+    /// a target of its own, or its path is no longer wanted.</summary>
     public bool IsSettled => _isSettled;
 
     /// <summary>How often the tail has searched for the file without finding it.</summary>

@@ -12,8 +12,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimeProvider time, WakeSignal wake)
     : IDisposable
 {
-    /// <summary>Maximum number of watches: an eighth of the smallest default of <c>fs.inotify.max_user_watches</c>. The
-    /// oldest are removed first.</summary>
+    /// <summary>Maximum number of watches: an eighth of the smallest default of <c>fs.inotify.max_user_watches</c>.
+    /// Beyond that, the oldest watch on a file without new writes is removed.</summary>
     public const int FilesMax = 1024;
 
     /// <summary>The interval between searches for a closed file that was written to. The search is repeated because it
@@ -143,8 +143,8 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
 
         public IDisposable? Watch { get; set; }
 
-        /// <summary>When the first write was noticed, or the last one to a lost file. Null while it is quiet.
-        /// </summary>
+        /// <summary>When the first write to the closed file was noticed. Once the file counts as lost, when the latest
+        /// write was noticed. Null if nothing is being written to it.</summary>
         public long? WrittenAt { get; set; }
 
         public bool IsLost { get; set; }

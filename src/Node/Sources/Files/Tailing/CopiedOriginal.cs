@@ -1,7 +1,7 @@
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Watches a deleted file after reading has moved to its copy. If an editor made that copy, the application
-/// still writes to the original, which then becomes a generation of its own.</summary>
+/// still writes to the deleted original. The original's new lines are then read like those of a rotated file.</summary>
 internal sealed class CopiedOriginal(TailedPath path, Generations files) : IDisposable
 {
     // The deleted original. It has no stored position yet, so a restart will not report it as lost.

@@ -35,8 +35,9 @@ internal sealed class FileCursor(OpenedFile file)
     /// <summary>As in <see cref="Checkpoint.ResumeBase"/>.</summary>
     public long ResumeBase { get; set; }
 
-    /// <summary>The offset by which stages identify the next line: <see cref="Offset"/> plus
-    /// <see cref="ResumeBase"/>.</summary>
+    /// <summary>The offset that pipeline stages see for the next line: <see cref="Offset"/> plus
+    /// <see cref="ResumeBase"/>. The base keeps offsets increasing when stages still hold lines of the file before a
+    /// rotation.</summary>
     public long Resume => ResumeBase + Offset;
 
     /// <summary>The number of unread bytes. Negative if the file is now shorter than the offset.</summary>

@@ -13,7 +13,7 @@ internal sealed class FileRecovery(
     private readonly TargetPaths _targets = path.Setting.Targets;
     private readonly long _startedAt = path.Setting.Time.GetTimestamp();
     private readonly List<Known> _known = [.. Parse(positions).OrderBy(known => known.Sequence)];
-    // The files found, each with all bytes read before.
+    // The stored positions whose file was found and still contains all the bytes that were read from it.
     private readonly List<(Known Known, OpenedFile File)> _found = [];
     private readonly List<Missing> _missing = [];
     private bool _awaitsPath; // True if the last search found neither the file at the path nor a rotated one.

@@ -28,7 +28,7 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly FileHints _hints;
     private readonly CancellationTokenSource _stop = new();
     private Task _run = Task.CompletedTask;
-    private FileRecovery? _recovery; // set while the files of its positions cannot be examined
+    private FileRecovery? _recovery; // set while recovery from the stored positions must be retried
     private volatile bool _isExcluded;
 
     /// <param name="slot">Distinguishes several tails of one path that have different labels. Usually 0.</param>
@@ -178,7 +178,8 @@ internal sealed class FileTail : IAsyncDisposable
     {
         var isRoutine = !retiring && !_path.IsRetiring;
         _path.IsRetiring = retiring;
-        // Each scan wakes the idle tails together, instead of their own timers. A tail that reads needs no wakeup.
+        // The component calls this after each scan, which wakes all idle tails at once instead of each on its own
+        // timer. A tail that has read since the last scan needs no wakeup, unless it is retiring or being revived.
         var hasRead = _watch.TakeHasRead();
         if (!hasRead || !isRoutine) _watch.Pulse();
     }
@@ -211,7 +212,7 @@ internal sealed class FileTail : IAsyncDisposable
         }
 
         _recorder.Update();
-        _watch.MayHaveChanged = true; // a fault may have interrupted a survey
+        _watch.MayHaveChanged = true; // a fault may have interrupted a search for rotated files
         foreach (var file in _files) file.BeginRun(_setting.OpenInlet());
         var isLastPass = false;
         while (true)
@@ -227,7 +228,8 @@ internal sealed class FileTail : IAsyncDisposable
                 continue;
             }
 
-            // A blocked pass waits for initial_delay, or has reported an obstacle.
+            // The tail has caught up or is blocked. Show no unread bytes in either case: a blocked tail is only waiting
+            // for initial_delay, or has already reported its problem.
             _path.ShowUnread(0);
             if (_files.Count > 0) _path.NotePassed(0);
             foreach (var file in _files)
@@ -247,7 +249,8 @@ internal sealed class FileTail : IAsyncDisposable
                 return;
             }
 
-            // A glob can notice a deletion first. The tail must see it too, or its position would count as a lost file.
+            // Check the path once more before ending. A glob scan can notice that the file was deleted before the tail
+            // does. Unless the tail sees the deletion too, its position would count as that of a lost file.
             isLastPass = mayEnd;
             if (isLastPass) _watch.MayHaveChanged = true;
             else await _watch.WaitAsync(GetWait());

@@ -24,11 +24,13 @@ public sealed record FileTimings
     /// <summary>How long an encoding hint is shown after the last invalid byte.</summary>
     public TimeSpan EncodingHint { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>A file that disappears is reported as missing after this long, and so is the last match of a glob.
-    /// Until then, a rotation may recreate it or discovery may remove its target.</summary>
+    /// <summary>How long a file must be gone before it is reported as missing, and how long a glob that has matched
+    /// files may match none. Until then, a rotation may recreate the file, or discovery may remove its
+    /// target.</summary>
     public TimeSpan MissingPatience { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>A path waits this long for a rotated file that has I/O errors, or is denied at a start.</summary>
+    /// <summary>How long a tail waits for a rotated file that it cannot read, before it continues without that file.
+    /// This applies after I/O errors, and at startup also if permission is denied.</summary>
     public TimeSpan UnreadablePatience { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>A copy is read as a log of its own if its original is not truncated within this time.</summary>

@@ -6,17 +6,17 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <c>current</c> link at an earlier release.</summary>
 internal sealed class FormerFiles(TailedPath path)
 {
-    /// <summary>Maximum number of positions kept in each of two groups: the newest files, and files that are older than
-    /// the current folder. Rotations in the current release thus do not displace earlier releases. Deploy tools keep
-    /// five to ten releases by default.</summary>
+    /// <summary>Maximum number of positions kept in each of two groups: files that are older than the log's current
+    /// folder, and, if the path contains a symbolic link, the newest files. Rotations in the current release thus do
+    /// not displace earlier releases. Deploy tools keep five to ten releases by default.</summary>
     public const int FilesMax = 16;
 
     private readonly SortedList<long, ReadPart> _files = [];
 
     public IEnumerable<ReadPart> PartsOf(FileFacts file) => _files.Values.Where(read => read.IsFrom(file));
 
-    /// <summary>Takes over a position that rotation no longer needs, and forgets it unless its file may return.
-    /// </summary>
+    /// <summary>Receives the position of a finished file that is too old to be mistaken for an unread rotated file. The
+    /// position is kept if a rollback may bring the file back to the path, and is deleted otherwise.</summary>
     public void Add(in ReadPart read, long sequence)
     {
         var positions = path.Setting.Positions;

@@ -14,7 +14,8 @@ internal enum ReadPhase : byte
     /// <summary>No line has been sent yet. Older files that must be read first may still be found.</summary>
     Found,
 
-    /// <summary>Lines have been sent, so no other file can be ordered before this one.</summary>
+    /// <summary>Lines have been sent, or the start offset has been chosen, so no other file can be ordered before this
+    /// one.</summary>
     Reading,
 }
 
@@ -50,7 +51,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     public ReadPhase Phase { get; private set; } = ReadPhase.Found;
 
-    /// <summary>Whether lines of this generation have been sent, in this run or an earlier one.</summary>
+    /// <summary>Whether reading has moved past offset 0, in this run or an earlier one: lines were sent, or were
+    /// skipped, as with <c>tail_from_end</c>.</summary>
     public bool IsBegun => Phase != ReadPhase.Found && Cursor.Offset > 0;
 
     /// <summary>Whether the file is unchanged since the last search for older files.</summary>
@@ -208,8 +210,9 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         if (Inlet.HoldsLines) await Inlet.ReleaseAsync(ending: true, cancel);
     }
 
-    /// <summary>Handles lines that arrive after the next generation took over the stages. They are read again once all
-    /// earlier lines are durable, so that this position never waits for checkpoints of two files.</summary>
+    /// <summary>Handles lines that are appended to this file after the next generation took over its stages. It flushes
+    /// the held lines, and resets this generation to resume at its stored position. The new lines are thus read once
+    /// all earlier ones are durable, and this position never waits for checkpoints of two files.</summary>
     public async ValueTask LeaveHeirAsync(CancellationToken cancel)
     {
         await ReleaseAsync(cancel);
@@ -264,7 +267,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public long MeasureUnread(long from, long size) => IsGone || (IsAtEnd && size == _refreshed.Size)
         ? Math.Clamp(Cursor.Offset - from, 0, size) : Math.Max(0, File.Content.MeasureRest(size, from));
 
-    /// <summary>Under backpressure: notes that the file has grown, so that a truncation counts as a loss.</summary>
+    /// <summary>Records whether the file has grown past the read offset, so that a later truncation counts as a loss.
+    /// Called while backpressure keeps the tail from reading.</summary>
     public void CheckBacklog()
     {
         if (!HasBacklog && !IsGone && !File.IsCompressed && File.Size > Cursor.Offset && Cursor.IsIntact())
@@ -287,8 +291,9 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>Notes that the path refers to this file again.</summary>
     public void Restore() => IsReplaced = false;
 
-    /// <summary>Notes that the file was truncated, and that no copy of its content exists.</summary>
-    /// <param name="read">The part up to the last line that is still delivered.</param>
+    /// <summary>Records that nothing more can be read from this generation: its file was truncated without a copy, or
+    /// an operator moved the read position.</summary>
+    /// <param name="read">The part of the file that was read. Its lines are still delivered.</param>
     public void Lose(in ReadPart read)
     {
         Lost = read;

@@ -19,7 +19,8 @@ internal enum PassOutcome : byte
     Blocked,
 }
 
-/// <summary>Reads the generations of a path in their order, and hands their lines over.</summary>
+/// <summary>Reads the rotated and current files of a path (its generations), oldest first, and sends their lines to the
+/// pipeline.</summary>
 internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generations files, PathFollower follower)
 {
     private readonly FileTailSetting _setting = path.Setting;
@@ -59,7 +60,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
         finally
         {
-            // After a fault, the semaphore may not have been acquired yet.
+            // Release the semaphore in a continuation, because after a fault the wait for it may still be pending.
             _ = turn.ContinueWith(_ => _setting.ArchiveTurns.Release(), CancellationToken.None,
                 TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
@@ -80,7 +81,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                 if (interrupted is not null) return interrupted.Value;
             }
 
-            // Rotations are followed during every wait, so the list of files may have changed.
+            // The tail keeps handling rotations whenever it waits, so the list of files may have changed.
             if (files.Count != count) return PassOutcome.Rearranged;
             var outcome = await ReadAsync(file, cancel);
             if (outcome != PassOutcome.CaughtUp) return outcome;
@@ -110,7 +111,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         var atEnd = PassOutcome.CaughtUp;
         while (!file.IsGone)
         {
-            path.Hangs.SetAccessing(!file.File.IsCompressed); // a seek in a large archive can take minutes
+            // Do not report a slow read of a compressed file as a hang, because a seek in a large one can take minutes.
+            path.Hangs.SetAccessing(!file.File.IsCompressed);
             file.Refresh(_setting.Time.GetTimestamp());
             var content = file.File.Content;
             var from = file.Cursor.Offset;
@@ -122,7 +124,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
             {
                 path.Hangs.SetAccessing(false);
                 file.NoteRead(isAtEnd: true);
-                return SurveyBefore(file) ?? atEnd; // its lines may be in an archive
+                // Search for older files, because the lines of the shredded file may be in a compressed copy.
+                return SurveyBefore(file) ?? atEnd;
             }
 
             var flush = IsLastLineDue(file);
@@ -149,7 +152,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                     if (content.IsComplete && !flush) break;
                     content.Rest();
                     file.NoteRead(isAtEnd: true);
-                    // The file is empty now, but lines written since the last survey may be in copies.
+                    // If nothing was read from this file yet, search for older files. It may have been written to,
+                    // copied and truncated since the last search.
                     return file.Phase == ReadPhase.Found ? SurveyBefore(file) ?? atEnd : atEnd;
             }
         }
@@ -157,7 +161,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         return PassOutcome.CaughtUp;
     }
 
-    /// <summary>Whether a last line without a line feed is sent. That of a damaged archive never is.</summary>
+    /// <summary>Whether a last line without a line feed should be sent now. In a damaged compressed file, such a line
+    /// is never sent.</summary>
     private bool IsLastLineDue(Generation file)
     {
         if (file.File.IsCompressed) return file.File.Content.IsComplete;
@@ -186,7 +191,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
 
         if (file.Phase == ReadPhase.Found)
         {
-            // After the read, not before: a file that was copied and emptied in between would be missed.
+            // Search for older files after reading the first batch, and not before. If copytruncate ran between the
+            // search and the read, the lines in its copy would be missed.
             file.File.Refresh();
             var outcome = SurveyBefore(file);
             if (outcome is not null)
@@ -201,7 +207,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
 
         await SendAsync(file, from, batch, cancel);
-        // Late lines of the older files go first.
+        // Start a new pass after each batch of the newest file, so that lines appended to older files are sent first.
         var hasOlderFiles = files.Count > 1 && files.Newest == file;
         if (hasOlderFiles || path.IsRestartAsked) return PassOutcome.Progressed;
         if (watch.MayHaveChanged)
@@ -210,14 +216,16 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
             return null;
         }
 
-        // inotify reports further lines of such a file, so no read is needed to confirm its end.
+        // If the only open file is uncompressed and watched, inotify reports its further lines, so no extra read is
+        // needed to confirm its end.
         var isOnlyWatchedFile = files.Count == 1 && file.File.IsWatched && !file.File.IsCompressed;
         if (isOnlyWatchedFile && file.IsAtEnd && file.Cursor.Available == 0) return PassOutcome.CaughtUp;
         return null;
     }
 
-    /// <summary>Looks for files that go before an unread file, if that has changed since the last survey.</summary>
-    /// <returns>Null if there are no such files.</returns>
+    /// <summary>Searches the folder for rotated files that must be read before <paramref name="file"/>, which is still
+    /// unread. The search is skipped if the file has not changed since the last one.</summary>
+    /// <returns>Null if nothing has to be read first.</returns>
     private PassOutcome? SurveyBefore(Generation file)
     {
         if (file.IsSurveyed) return null;

@@ -78,7 +78,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         _recovered.Contains((file.Identity, file.Born)) || Finished.HasHeld(file)
         || _files.Exists(one => one.Identity == file.Identity);
 
-    /// <summary>For a path without history: files from this time on are unseen, and older ones are not read.</summary>
+    /// <summary>Sets the cutoff for a path that was never read before. Rotated files from <paramref name="since"/> on
+    /// count as unread, and older ones are ignored. The time is in Unix nanoseconds.</summary>
     public void BeginHistory(long since) => _started = since + FilePlace.TimesMargin;
 
     /// <param name="named">The file that the path names now.</param>

@@ -18,7 +18,7 @@ internal sealed class GrowthProbe(SafeFileHandle handle, LogFileSystem fileSyste
 
     public void NoteRead(long offset) => Volatile.Write(ref _readTo, offset);
 
-    /// <summary>Forgets the read offset and any growth seen. Called when the file has been truncated.</summary>
+    /// <summary>Forgets the read offset and any growth seen, for example after a truncation.</summary>
     public void Reset()
     {
         NoteRead(0);

@@ -97,8 +97,9 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     /// hold the memory, reserves the smallest buffer that may hold the next line.</summary>
     private bool TryReserveWindow(long unread, int windowMin, bool hasWaited, out int limit)
     {
-        // Set the buffer limit to at most twice the unread bytes, unless the minimum is larger. The limit also caps the
-        // number of lines, so it must stay close to the memory that is reserved.
+        // Limit the buffer to twice the unread bytes, but to no less than windowMin. The limit also determines the
+        // maximum number of lines in the batch, so a much larger limit would allow more entries than the reserved
+        // memory covers.
         limit = Math.Max(windowMin, (int)Math.Min(unread, WindowBytes / 2) * 2);
         if (TryReserve(limit, isOptional: true)) return true;
         if (hasWaited && TryReserve(limit = windowMin, isOptional: false)) return true;

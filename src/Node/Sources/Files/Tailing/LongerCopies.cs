@@ -27,7 +27,7 @@ internal sealed class LongerCopies(
     /// <summary>Rotated files that were written after this time may still arrive. In Unix nanoseconds.</summary>
     public long CompleteUntil => PollDelay is null ? long.MaxValue : _deleted!.File.Read.Place.Modified;
 
-    /// <returns>True if a survey is due.</returns>
+    /// <returns>True if it is time to search the folder for a copy again.</returns>
     public bool TryBeginPoll()
     {
         var isDue = PollDelay <= TimeSpan.Zero;
@@ -37,8 +37,8 @@ internal sealed class LongerCopies(
         return true;
     }
 
-    /// <summary>Moves a deleted generation to a longer copy, if there is one. Must be called before a survey opens the
-    /// listed files as new ones.</summary>
+    /// <summary>Continues reading a deleted file in a longer copy, if there is one. Must be called before
+    /// <see cref="PathSurvey"/> opens the listed files as new ones.</summary>
     /// <param name="current">The generation that the path named before.</param>
     /// <param name="mayOpen">Whether this tail may read the file at the path.</param>
     /// <returns>False if the listing is out of date, or the search has failed.</returns>

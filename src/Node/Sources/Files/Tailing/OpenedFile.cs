@@ -22,8 +22,8 @@ internal sealed class OpenedFile(
     /// <summary>The file's metadata as of the last <see cref="Refresh"/>.</summary>
     public FileFacts Facts { get; private set; } = facts;
 
-    /// <summary>The file's metadata when its folder was listed. Copies of later content may be missing from that
-    /// listing.</summary>
+    /// <summary>The file's metadata when its folder was listed. If the file has changed since, it may have been copied
+    /// and truncated, and that listing would lack the copy.</summary>
     public FileFacts Listed { get; init; }
 
     public LogFileSystem FileSystem { private get; init; } = LogFileSystem.Default;

@@ -30,7 +30,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         _hasDeviceError = false;
     }
 
-    /// <summary>Called after a survey has examined all files of the path.</summary>
+    /// <summary>Called after a search has examined all files of the path. If no I/O error occurred in it, the next I/O
+    /// error starts a new waiting period.</summary>
     public void EndSurvey()
     {
         if (!_hasDeviceError) _failingSince = null;
@@ -89,10 +90,12 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
             || (file.Kinship == Kinship.Rotated && IsWrittenSince(file, read.Place.Modified)))
         && TryFindOldFolder(read);
 
-    /// <summary>Looks for a copy of a file that no line was read from. The survey opens it as an unseen file.</summary>
+    /// <summary>Searches for a copy of a file that was truncated or has vanished before any line was read from it. The
+    /// copy is not kept open: <see cref="PathSurvey"/> opens it as an unread file.</summary>
     public FileRest FindRest(Sighting seen, ReadPart read)
     {
-        // Allow for a copy whose time was rounded, unless there is no checksum to tell it from older files.
+        // Accept a copy that is up to a second older, because some tools round the modification time down. Without a
+        // checksum, do not allow that, because only the time distinguishes the copy from older files.
         var since = seen.Modified - (seen.Tail.Length > 0 ? IdentityRules.Rounding : 0);
         read = new ReadPart(read.Position, read.Place with { Modified = since });
         for (var attempts = 0; attempts < AttemptsMax; attempts++)
@@ -172,8 +175,9 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     /// <inheritdoc cref="ListingEvidence.Describe"/>
     public List<FileEvidence> Describe(List<Sibling> siblings) => ListingEvidence.Describe(path, files, siblings, []);
 
-    /// <summary>As <see cref="Describe"/>, but the archive of an open file shows the naming scheme too: after a
-    /// compression, no known inode is left to show that <c>app.1.log.gz</c> is a rotated file.</summary>
+    /// <summary>Like <see cref="Describe"/>, but also learns the naming scheme of rotated files from the compressed
+    /// copy of a deleted file that is still open. Compression creates a new inode, so nothing else would show that a
+    /// name like <c>app.1.log.gz</c> belongs to a rotated file.</summary>
     public List<FileEvidence> DescribeWithArchives(List<Sibling> siblings)
     {
         var all = Describe(siblings);

@@ -11,10 +11,10 @@ internal enum SurveyOutcome : byte
     /// <summary>All files of the path are open and in order.</summary>
     Complete,
 
-    /// <summary>Files kept being renamed. Repeat the survey at once.</summary>
+    /// <summary>Files kept being renamed during the search of the folder. Repeat the search at once.</summary>
     Overtaken,
 
-    /// <summary>A listing or an open failed. The survey is repeated at the next check.</summary>
+    /// <summary>A listing or an open failed. The search is repeated at the next check of the path.</summary>
     Failed,
 }
 
@@ -191,8 +191,9 @@ internal sealed class PathFollower(
             new LogField("to", next.Cursor.Offset));
     }
 
-    /// <summary>Looks for more lines of a deleted file, in the file itself and in copies that arrive late. Also looks
-    /// again at a file that may be another target's copy.</summary>
+    /// <summary>Checks whether a deleted file has more lines, either in the file itself or in a longer copy that
+    /// arrives late, as from rsync. Also checks again whether the file at the path is a copy of another target, if that
+    /// is still undecided.</summary>
     public void FollowCopies()
     {
         original.Review();
@@ -226,7 +227,7 @@ internal sealed class PathFollower(
     }
 
     /// <param name="sending">As in <see cref="FollowUntilAsync"/>.</param>
-    /// <param name="size">The size of the newest file, if it has grown since the last read.</param>
+    /// <param name="size">The current size of the newest file. If null, its last known size is shown.</param>
     public void ShowState(long? size = null, Generation? sending = null, long from = 0)
     {
         var newest = files.Newest;
@@ -241,7 +242,8 @@ internal sealed class PathFollower(
             files.Count - 1);
     }
 
-    /// <summary>Keeps track of files that wait for the pipeline, so that a truncation counts as a loss.</summary>
+    /// <summary>Records the unread content of the open files while backpressure keeps the tail from reading them, so
+    /// that a truncation in that time counts as a loss.</summary>
     private void CheckWaiting()
     {
         folder.BeginSearch();

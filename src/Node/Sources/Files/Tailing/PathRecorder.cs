@@ -16,7 +16,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
     private IReadOnlyDictionary<long, long> _ends = stored?.Ends ?? ReadOnlyDictionary<long, long>.Empty;
     private LabelSet? _labels;
     private string? _oldFolder;
-    private long? _measuredAt; // null while the tail has caught up
+    private long? _measuredAt; // when the backlog began or was last measured; null while there is none
     private bool _isForgotten;
     private ResumePoints? _points;
 

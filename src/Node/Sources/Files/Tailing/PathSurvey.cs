@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>What a survey of a folder has found.</summary>
+/// <summary>The result of a survey, which searches a path's folder for its current file and for unread rotated
+/// files.</summary>
 /// <param name="Named">The identity of the file at the path, or default if there is none.</param>
 /// <param name="Found">The newly opened files of the path. The caller owns them.</param>
 /// <param name="Error">The errno from opening the file at the path, or 0 if there was no error.</param>

@@ -48,7 +48,8 @@ internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Po
     public static SourceKey GetKey(string component, string path, int slot) =>
         FileKeys.Of(PathRecord.GetComponent(component), path, slot, 1);
 
-    /// <summary>The stored points up to a position. Later ones may follow lines that never became durable.</summary>
+    /// <summary>Returns the stored resume points at or before a position. Later points are left out, because the lines
+    /// before them may never have reached the spool.</summary>
     public static IEnumerable<ResumePoint> Find(ISourcePositions positions, SourcePosition position)
     {
         if (!FileKeys.TryParse(position.Source.Key, out var path, out var slot, out var sequence)) return [];

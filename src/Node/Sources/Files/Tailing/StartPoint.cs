@@ -13,7 +13,9 @@ internal sealed class StartPoint(
 
     private bool IsKubeletLog => KubeletLog.FindPodUid(path.Name) is not null;
 
-    /// <summary>Decides which rotated files of a path without history are read: only those of a new log.</summary>
+    /// <summary>Decides which rotated files are read for a path that has no stored positions. If the log is new, its
+    /// rotated files are read too, as for a pod that started while Weir was down. If the log is old, its existing
+    /// rotated files are ignored, unless an imported offset belongs to one of them.</summary>
     public void BeginHistory(List<Sibling> siblings)
     {
         var named = siblings.Find(file => file.Path == path.Name).Facts;

@@ -48,8 +48,9 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     private IEnumerable<SourcePosition> FindAll(FileIdentity file) =>
         positions.List(component).Where(position => FilePlace.ReadInode(position.Context) == file.Inode);
 
-    /// <summary>Finds a file's positions, including at least those that no tail holds. Thousands of new files may ask
-    /// at once, so they share an index, which stays valid until a tail closes a file.</summary>
+    /// <summary>Finds the stored positions with a file's inode number. The result is complete for files that no tail
+    /// has open, but may lack recent positions of open files. Thousands of new files may ask at once, so they share an
+    /// index, which stays valid until a tail closes a file.</summary>
     private IEnumerable<SourcePosition> FindLeft(FileIdentity file)
     {
         var releases = owners.Releases;
