@@ -44,13 +44,14 @@ internal static class KubeletLog
         };
     }
 
-    /// <returns>Null for any other kind of file.</returns>
+    /// <returns>The pod's UID from the path of a container log, or null if the path is not named as the kubelet names
+    /// those logs.</returns>
     public static string? FindPodUid(string path) =>
         path.Split('/') is [.., var pod, _, _] && pod.Split('_') is [_, _, var uid]
         && UidFormats.Any(format => Guid.TryParseExact(uid, format, out _)) ? uid : null;
 
     /// <summary>Whether the container has been restarted, so that nothing more is written to this log.</summary>
-    /// <returns>False for any other kind of file.</returns>
+    /// <returns>False if the path is not named as the kubelet names container logs.</returns>
     public static bool HasNextRun(string path) =>
         path.EndsWith(".log", StringComparison.Ordinal)
         && uint.TryParse(

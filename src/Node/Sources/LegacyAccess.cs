@@ -6,8 +6,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Decides what a source does while the positions file of Promtail or Alloy denies access. On new storage it
-/// waits, because it would send everything again. On storage that has been in use, it reads and warns.</summary>
+/// <summary>Decides what a source does while Weir may not read the positions file of Promtail or Alloy. If Weir's
+/// storage is new, the source waits, because without the file it would send all old lines again. If the storage has
+/// been in use, the source starts without the file and reports a warning.</summary>
 /// <seealso href="docs/formats/source-records.md"/>
 internal sealed class LegacyAccess(IComponentHost host, ISourcePositions positions)
 {
@@ -20,7 +21,8 @@ internal sealed class LegacyAccess(IComponentHost host, ISourcePositions positio
     /// <summary>Tests whether a file denies access. Tests replace it, because they may run as root.</summary>
     internal Predicate<string> IsDenied { get; init; } = NativeFile.IsDenied;
 
-    /// <summary>For <see cref="SourceProgress.Faults"/>. The warning ends when the file is readable or gone.</summary>
+    /// <summary>Returns a warning for <see cref="SourceProgress.Faults"/> if the source started without the denied
+    /// positions file. The warning ends when the file is readable or gone.</summary>
     public IReadOnlyList<Fault> FindFaults()
     {
         var file = _ignored;

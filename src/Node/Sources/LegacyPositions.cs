@@ -38,12 +38,13 @@ public sealed class LegacyPositions
     /// <returns>The path's offset, or null if the file has no entry for it.</returns>
     public long? Find(string path) => _offsets.TryGetValue(path, out var offset) ? offset : null;
 
-    /// <param name="name">Such as <c>cursor-</c> and a container's id, or a job's name.</param>
+    /// <param name="name">The entry's key in the file, such as <c>cursor-</c> followed by a container's id or a job's
+    /// name.</param>
     /// <returns>The cursor, or null if the file has no such entry.</returns>
     public string? FindCursor(string name) => _entries.GetValueOrDefault(name);
 
-    /// <summary>Reads the file, and logs a warning if it is damaged or hidden. A missing file is not an
-    /// error.</summary>
+    /// <summary>Reads the file, and logs a warning if it is damaged, or if systemd's <c>PrivateTmp</c> hides it. A
+    /// missing file is not an error.</summary>
     /// <param name="host">The component on whose behalf the warnings are logged.</param>
     public static LegacyPositions Read(string file, IComponentHost host)
     {

@@ -38,7 +38,8 @@ internal sealed record ListenAddress(string Host, int Port)
 
     /// <summary>Takes over the socket that systemd holds for this address, or binds one.</summary>
     /// <exception cref="SocketException">The address is in use, or does not belong to this host.</exception>
-    /// <exception cref="ComponentException">systemd holds another address of the port.</exception>
+    /// <exception cref="ComponentException">The port is in use by a socket that systemd holds for a different IP
+    /// address.</exception>
     public static Socket Bind(
         IPEndPoint endpoint, SocketType type, ProtocolType protocol, HandedSockets? systemd = null)
     {

@@ -34,7 +34,8 @@ internal sealed class ListenSocket : IDisposable
     public bool HasSuccessor => _lease.HasSuccessor;
 
     /// <exception cref="SocketException">The address is in use, or does not belong to this host.</exception>
-    /// <exception cref="ComponentException">systemd holds another address of the port.</exception>
+    /// <exception cref="ComponentException">The port is in use by a socket that systemd holds for a different IP
+    /// address.</exception>
     public static async Task<ListenSocket> OpenAsync(
         IComponentHost host, ListenAddress address, ProtocolType protocol, CancellationToken cancel)
     {

@@ -20,8 +20,9 @@ internal sealed class VanishedFiles(
     private Task<List<FormerTarget>>? _search;
     private bool _isTaken;
 
-    /// <summary>Starts the search, or returns its result once. It runs in the background, because a former target may
-    /// be on a mount that hangs.</summary>
+    /// <summary>The first call starts the search for vanished paths. The first call after the search has ended returns
+    /// those paths, and all other calls return an empty list.</summary>
+    /// <remarks>The search runs in the background, because a former target may be on a mount that hangs.</remarks>
     /// <param name="targets">The paths that the component reads now. The set must not change afterwards.</param>
     public List<FormerTarget> Take(HashSet<string> targets)
     {

@@ -25,7 +25,8 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     /// <summary>The timestamp at which the last scan returned.</summary>
     public long ScannedAt => Volatile.Read(ref _scannedAt);
 
-    /// <summary>The pause that the last scan calls for, before <see cref="ScanPause.Limit"/>.</summary>
+    /// <summary>How long discovery should pause because of the cost of this glob's last scan.
+    /// <see cref="ScanPause.Limit"/> has not been applied to the value yet.</summary>
     public TimeSpan Pause { get; private set; }
 
     public IReadOnlyList<Fault> FindFaults() => _hangs.FindFaults(Path);
@@ -43,8 +44,8 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
         _inherited = null;
     }
 
-    /// <summary>Marks the glob as skipped because hung scans occupy all threads. It is reported as hanging
-    /// too.</summary>
+    /// <summary>Records that this glob's scan was skipped, because hung scans of other globs occupy all threads that it
+    /// may use. The time that it waits counts as a hang of this glob too.</summary>
     public void Postpone()
     {
         if (!_isPostponed) _hangs.SetAccessing(true);

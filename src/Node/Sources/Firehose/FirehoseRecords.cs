@@ -121,7 +121,8 @@ internal sealed class FirehoseRecords(
     private LabelSet? LabelsOf(IReadOnlyDictionary<string, string> labels) =>
         options.RelabelRules.Apply(labels) is { } kept ? lines.LabelsOf(kept) : null;
 
-    /// <returns>Null if the record is corrupt, or longer than <see cref="RecordBytesMax"/>.</returns>
+    /// <returns>Null if the record is corrupt, or decompresses to nothing or to more than
+    /// <see cref="RecordBytesMax"/>.</returns>
     private byte[]? Unpack(byte[] packed, int length)
     {
         using var unpacked = new MemoryStream();

@@ -15,8 +15,8 @@ public sealed record FirehoseSourceOptions : LineListenerOptions, IPushListenerO
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Key that the delivery stream has to send. When it is empty, anyone who can reach the listener can
-    /// push.</summary>
+    /// <summary>Key that the delivery stream has to send. When it is empty and the <c>http</c> block requires no
+    /// authentication, anyone who can reach the listener can push.</summary>
     [Argument("access_key")]
     public Secret AccessKey { get; init; } = new("");
 

@@ -22,8 +22,8 @@ public sealed record GelfSourceOptions : IValidated, IListenerOptions
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
 
-    /// <summary>Relabeling rules for each message. They can use <c>__gelf_message_host</c>, <c>_level</c>,
-    /// <c>_version</c> and <c>_facility</c>.</summary>
+    /// <summary>Relabeling rules for each message. They can use <c>__gelf_message_host</c>,
+    /// <c>__gelf_message_level</c>, <c>__gelf_message_version</c> and <c>__gelf_message_facility</c>.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 

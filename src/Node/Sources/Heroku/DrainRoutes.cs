@@ -21,7 +21,8 @@ internal sealed class DrainRoutes(
 
     public override void Map(IEndpointRouteBuilder routes)
     {
-        // The URL's parameters become labels, so equal bodies with different parameters are different pushes.
+        // Include the query string in the digest by which retries are recognized. The URL's parameters can become
+        // labels, so equal bodies with different parameters are different pushes.
         routes.MapPost(Path, context => AnswerAsync(context, Path, $"{Path}{context.Request.QueryString}"));
         routes.MapGet("/healthy", context => AdminServer.TextAsync(context, StatusCodes.Status200OK, "healthy"));
     }

@@ -19,8 +19,9 @@ public sealed record HerokuSourceOptions : LineListenerOptions, IPushListenerOpt
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Relabeling rules for each line. They can use <c>__heroku_drain_host</c>, <c>_app</c>, <c>_proc</c> and
-    /// <c>_log_id</c>, and the parameters of the drain's URL as <c>__heroku_drain_param_name</c>.</summary>
+    /// <summary>Relabeling rules for each line. They can use <c>__heroku_drain_host</c>, <c>__heroku_drain_app</c>,
+    /// <c>__heroku_drain_proc</c> and <c>__heroku_drain_log_id</c>. Each parameter of the drain's URL is available as
+    /// <c>__heroku_drain_param_</c> followed by its name.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 

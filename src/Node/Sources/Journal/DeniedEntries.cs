@@ -2,8 +2,9 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Delivers the entries that a cursor has passed while their files could not be read. libsystemd adds a file
-/// that becomes readable, but only from the cursor on.</summary>
+/// <summary>Delivers the journal entries that were skipped because Weir had no permission to read their files. When
+/// such a file becomes readable, libsystemd returns only its entries after the current cursor, so the earlier ones are
+/// read separately, in a catch-up.</summary>
 /// <remarks>The regular reader of the journal files starts only after this catch-up, so its cursor stays put and marks
 /// where the catch-up ends.</remarks>
 /// <seealso href="docs/formats/journal-positions.md"/>
@@ -40,9 +41,11 @@ internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
         return false;
     }
 
-    /// <summary>Must be called when the files of a running sequence may have changed, before reading
-    /// continues.</summary>
-    /// <returns>False if access was granted. The journal then has to be opened again.</returns>
+    /// <summary>Checks whether journal files that were denied have become readable. If not, records which files the
+    /// cursor reads from now on. Must be called before reading continues, whenever the sequence's files may have
+    /// changed.</summary>
+    /// <returns>False if denied files have become readable. The caller must then open the journal again, so that their
+    /// skipped entries are read.</returns>
     public async Task<bool> TryContinueAsync(
         SourceKey source, JournalSequence sequence, long cursor, CancellationToken cancel)
     {
@@ -74,9 +77,9 @@ internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
         await SaveAsync(source, sequence.IsPartial ? coverage : null, cancel);
     }
 
-    /// <summary>Stores which files the cursor covers, and waits until that record is durable, as it must be before the
-    /// cursor moves. For the same reason, a record that is no longer needed is overwritten with an empty one instead of
-    /// being removed.</summary>
+    /// <summary>Stores which files the cursor reads, and waits until that record is durable, as it must be before the
+    /// cursor moves. A record that is no longer needed is overwritten with an empty one instead of being removed,
+    /// because that change must be durable before the cursor moves too.</summary>
     private async Task SaveAsync(SourceKey source, JournalCoverage? coverage, CancellationToken cancel)
     {
         var key = GetKey(source);

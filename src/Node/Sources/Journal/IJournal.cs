@@ -24,8 +24,10 @@ internal interface IJournal : IDisposable
     /// <returns>False if the cursor is invalid.</returns>
     bool TrySeek(string cursor);
 
-    /// <summary>Lists the boots that the journal has entries of. Seek afterwards.</summary>
-    /// <returns>Empty if it has entries of several machines, or the configured matches name a boot.</returns>
+    /// <summary>Lists the boots that the journal has entries of. This moves the read position, so the caller must seek
+    /// afterwards.</summary>
+    /// <returns>Empty if the journal has entries of several machines, the configured matches name a boot, or the order
+    /// of boots does not matter because the entries are ordered by their sequence numbers.</returns>
     IReadOnlyList<JournalBoot> ListBoots();
 
     /// <summary>Limits reading to these boots. An empty list removes the limit. The caller must seek
@@ -36,7 +38,7 @@ internal interface IJournal : IDisposable
     bool IsAt(string cursor);
 
     /// <summary>Gets the cursor of the current entry.</summary>
-    /// <returns>False if the entry is damaged.</returns>
+    /// <returns>False if there is no current entry, or it is damaged.</returns>
     bool TryCursor(out string cursor);
 
     /// <summary>When the current entry was stored, in microseconds since the Unix epoch.</summary>
@@ -55,7 +57,7 @@ internal interface IJournal : IDisposable
     /// files there.</summary>
     bool IsOutdated => false;
 
-    /// <returns>Null if all files of the journal are read.</returns>
+    /// <returns>A fault if some files of the journal cannot be read, and otherwise null.</returns>
     /// <exception cref="JournalException">No readable journal file is left.</exception>
     Fault? CheckAccess();
 
@@ -64,7 +66,10 @@ internal interface IJournal : IDisposable
     /// <exception cref="JournalException">The journal cannot be read.</exception>
     void Refresh();
 
-    /// <returns>The same instance, until a refresh or a check of access finds that files may have changed.</returns>
+    /// <summary>Groups the journal's files into sequences, each of which has the files of one writing process or remote
+    /// host.</summary>
+    /// <returns>The same list instance each time, until <see cref="Refresh"/> or <see cref="CheckAccess"/> finds that
+    /// the files may have changed.</returns>
     IReadOnlyList<JournalSequence> ListSequences() => JournalSequence.OfHost;
 
     /// <summary>Opens only the files of one sequence. The result cannot be refreshed or waited for.

@@ -31,7 +31,8 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
 
     public static string[] GetRoots(string path) => path.Length == 0 ? [Persistent, Runtime] : [path];
 
-    /// <summary>Whether journald itself writes there. A copy elsewhere may lack some of its files on purpose.</summary>
+    /// <summary>Whether the path is in one of the folders to which this host's journald writes. A copy of a journal
+    /// elsewhere may lack some of its files on purpose.</summary>
     public static bool IsOfHost(string path) => path.Length == 0
         || Array.Exists(GetRoots(""), root => $"{path}/".StartsWith($"{root}/", StringComparison.Ordinal));
 
@@ -45,8 +46,8 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         return found;
     }
 
-    /// <summary>libsystemd reads this machine's persistent journal, and the volatile journal under any machine
-    /// id.</summary>
+    /// <summary>Checks access to this host's journal, in the folders that libsystemd reads: the persistent journal of
+    /// this machine id, and the volatile journal of any machine id.</summary>
     /// <param name="machine">The machine id, or "" if it is unknown.</param>
     internal static JournalAccess OfHost(string persistent, string runtime, string machine)
     {
@@ -64,7 +65,8 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         };
     }
 
-    /// <summary>Lists the folders that are named by a machine id. Those of namespaces have a suffix.</summary>
+    /// <summary>Lists the subfolders whose name is a machine id. The folders of journal namespaces are left out,
+    /// because their names have a suffix after the id.</summary>
     private static List<string> ListMachines(string directory)
     {
         try

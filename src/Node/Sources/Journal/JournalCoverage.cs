@@ -76,8 +76,8 @@ internal sealed class JournalCoverage(long since)
         return missingFrom;
     }
 
-    /// <summary>Chooses the next files to catch up in: those that are furthest behind, unless others are unfinished.
-    /// </summary>
+    /// <summary>Chooses the files whose skipped entries are read next. If an earlier catch-up is unfinished, returns
+    /// its files again. Otherwise returns the readable files that are furthest behind the cursor.</summary>
     /// <returns>Empty if no readable file is behind the cursor.</returns>
     public string[] BeginCatchUp(IReadOnlyCollection<string> readable, long cursor)
     {

@@ -15,13 +15,15 @@ internal sealed record JournalFile(string Path, FileIdentity Identity, long Born
         FileFacts.TryRead(Path, out var facts, out _) && facts.Identity == Identity && facts.Born == Born;
 }
 
-/// <summary>The files that one writer fills in order. One cursor can follow only one sequence, because libsystemd
-/// skips the entries of others that are older than the cursor.</summary>
+/// <summary>The journal files that one producer fills in order, such as those of journald or of one remote host. Each
+/// sequence needs its own cursor, because libsystemd skips the entries of other sequences that are older than the
+/// cursor.</summary>
 internal sealed record JournalSequence(string Name, IReadOnlyList<JournalFile> Files)
 {
     public const string Journald = "journald";
 
-    /// <summary>A journal whose files are unknown.</summary>
+    /// <summary>The sequences of a journal whose files are not listed: a single journald sequence without
+    /// files.</summary>
     public static readonly IReadOnlyList<JournalSequence> OfHost = [new(Journald, [])];
 
     /// <summary>Some files of the journal cannot be read, and they may belong to this sequence.</summary>

@@ -2,7 +2,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Follows one open journal. It keeps a pump for each sequence, and reads the oldest entries first.</summary>
+/// <summary>Follows one open journal. It runs a <see cref="JournalPump"/> for each <see cref="JournalSequence"/> (the
+/// files of journald, or of one remote host), and reads the oldest entries first.</summary>
 internal sealed class JournalFollower(
     JournalSetting setting, IJournal journal, JournalPositions positions, Action<IReadOnlyList<Fault>> report)
     : IDisposable
@@ -85,7 +86,9 @@ internal sealed class JournalFollower(
         }
     }
 
-    /// <returns>False if a sequence has more than one batch.</returns>
+    /// <summary>Reads up to one batch from each sequence that has unread entries, the oldest first.</summary>
+    /// <returns>False if a sequence may have more entries, or the pump of a deleted sequence has not been closed
+    /// yet.</returns>
     private async ValueTask<bool> TryReadAllAsync(CancellationToken cancel)
     {
         var due = setting.Hangs.Watch(() => Array.FindAll(_pumps, pump => pump.TryPeek()));
@@ -110,7 +113,8 @@ internal sealed class JournalFollower(
             if (pump.HoldsLines) await pump.ReleaseAsync(ending: false, cancel);
     }
 
-    /// <summary>Gives each sequence a pump with its present files.</summary>
+    /// <summary>Starts a pump for each new sequence of the journal, and switches each running pump to the files that
+    /// its sequence has now.</summary>
     /// <returns>False if files were rotated or have become readable meanwhile.</returns>
     private async ValueTask<bool> TryArrangeAsync(CancellationToken cancel)
     {

@@ -60,9 +60,9 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         }
     }
 
-    /// <summary>The entry from which the index has counted every entry that the journal returned. Skipped entries are
-    /// detected by comparing with it. It is reset after a seek that steps back, or that has reported a gap
-    /// itself.</summary>
+    /// <summary>The baseline for detecting skipped entries. Every entry read since this one has been counted, so the
+    /// count can be compared with the increase of the journal's sequence numbers. The baseline is reset after a seek
+    /// that steps back, or that has already reported a gap.</summary>
     public JournalPlace? Origin { get; private set; }
 
     /// <summary>When the last entry that was read was stored, in microseconds since the Unix epoch.</summary>
@@ -75,7 +75,8 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     /// held.</summary>
     public long Offset => Math.Min(_index, _partials.Resume);
 
-    /// <summary>A restart at <see cref="Offset"/> would repeat lines that were completed after a held part.</summary>
+    /// <summary>Whether other lines were completed after the oldest held part of a long line was read. A restart at
+    /// <see cref="Offset"/> would then read those lines again, and duplicate them.</summary>
     public bool ArePartsOvertaken => _lastLineIndex > _partials.Resume;
 
     /// <summary>Resumes after a stored position.</summary>

@@ -7,9 +7,10 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>Reports journal entries that were removed before they were read. They are counted by their sequence
-/// numbers. If the journal was replaced, the numbers do not help: a loss is then reported only if Weir had seen an
-/// unread entry, and otherwise a note.</summary>
-/// <remarks>Thread-safe. All timestamps are Unix nanoseconds.</remarks>
+/// numbers.</summary>
+/// <remarks>If the journal was replaced, its sequence numbers are unrelated to the old ones. A loss is then reported
+/// only if Weir had seen an unread entry in the old journal. Otherwise the gap is reported as a note. Thread-safe. All
+/// timestamps are Unix nanoseconds.</remarks>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalLosses(IComponentHost host, ISourcePositions positions, JournalMetrics metrics)
 {
@@ -42,7 +43,8 @@ internal sealed class JournalLosses(IComponentHost host, ISourcePositions positi
         Path.IsPathRooted(source.Key) ? source.Key : "the journal", UnixNanoseconds.ToTime(from),
         UnixNanoseconds.ToTime(Math.Max(from, to)));
 
-    /// <summary>Reports that a later file than the one being read was removed.</summary>
+    /// <summary>Counts and logs entries that were lost because their journal file was removed while the reader was
+    /// still in an earlier file.</summary>
     public void ReportRemoved(string cursor, long entries)
     {
         metrics.Lose(entries);

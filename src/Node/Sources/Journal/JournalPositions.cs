@@ -4,9 +4,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Decides where each sequence of a journal resumes or starts.</summary>
-/// <param name="since">If the component has waited for this journal, since when, in microseconds. Otherwise
-/// <see cref="long.MaxValue"/>.</param>
+/// <summary>Decides where reading resumes or starts in each <see cref="JournalSequence"/> of a journal.</summary>
+/// <param name="since">For the journal of a namespace, when the component first started with its current
+/// <c>namespaces</c> argument, in Unix microseconds. For the main journal, <see cref="long.MaxValue"/>.</param>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalPositions(JournalSetting setting, AlloyStorage alloy, long since, bool isNamespace)
 {
@@ -16,7 +16,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
     /// <summary>Separates the folder from the sequence in a key.</summary>
     public const string SequenceMark = " sequence ";
 
-    /// <summary>Key of the position of this host's journal; a directory's is its path.</summary>
+    /// <summary>The position key of this host's journal. A journal that is configured with <c>path</c> uses that path
+    /// as its key instead.</summary>
     private const string HostJournal = "journal";
 
     private const string Version = "1";
@@ -29,8 +30,10 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
     private string _first = JournalSequence.Journald;
     private long _since = long.MaxValue;
 
-    /// <summary>Where a sequence without a position starts, in microseconds. It does not move with a restart, because
-    /// a host may have begun to send while Weir was stopped.</summary>
+    /// <summary>The time at which reading starts in a sequence that has no position, in microseconds. For this host's
+    /// journal, it is <c>max_age</c> before now. For a journal folder, it is <c>max_age</c> before the first start, and
+    /// a restart does not move it, because a remote host may have begun to write there while Weir was
+    /// stopped.</summary>
     public long Start => Math.Min(_since, setting.Now) - (setting.Options.MaxAge.Ticks / TimeSpan.TicksPerMicrosecond);
 
     public SourceKey GetKey(JournalSequence sequence) =>
@@ -46,8 +49,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         var key = new SourceKey("journal folders", $"{_plainKey.Component} {_plainKey.Key}");
         var record = await _positions.ResumeAsync(key, cancel);
         var merged = await _positions.ResumeAsync(_plainKey, cancel);
-        // Use the stored record only if positions exist too. They are removed when Promtail or Alloy has run in
-        // between.
+        // Use the stored record of the folder only if its read positions still exist. Weir removes its own positions if
+        // Promtail or Alloy has run since Weir last stopped.
         if (record?.Context.Split(' ') is [Version, var first] && ListStored().Count > 0)
         {
             _first = first;
@@ -68,7 +71,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
     public async Task<SourcePosition?> ResumeAsync(SourceKey key, CancellationToken cancel) =>
         await _positions.ResumeAsync(key, cancel) ?? (key == _plainKey ? FindLegacy() : null);
 
-    /// <summary>Reports the sequences that disappeared while Weir was stopped, and limits their number.</summary>
+    /// <summary>Reports the sequences whose files disappeared while Weir was stopped. Keeps the positions of the newest
+    /// <see cref="PositionLimit.MissingMin"/> missing sequences, and removes the others.</summary>
     public void ReviewMissing(IReadOnlyList<JournalSequence> sequences)
     {
         var present = sequences.Select(sequence => GetKey(sequence).Key).ToHashSet();
@@ -89,8 +93,10 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         }
     }
 
-    /// <returns>The last entry of a sequence that a cursor over all sequences has passed; null if there is none.
-    /// </returns>
+    /// <summary>Converts a cursor for the whole folder, <paramref name="merged"/>, into a cursor for one
+    /// sequence.</summary>
+    /// <returns>The cursor of the sequence's last entry that had been read at <paramref name="merged"/>, or null if
+    /// there is none.</returns>
     private static string? FindPassed(IJournal sequence, string merged)
     {
         if (!sequence.TrySeek(merged)) return null;
@@ -109,7 +115,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         var held = (int)Math.Clamp(merged.Index - position.Offset, 0, int.MaxValue);
         if (held > 0 && journal.TryNext())
         {
-            // If the journal no longer has an entry before the held ones, there is no cursor to split.
+            // Step back to the entry before the lines that stages were holding. If the journal no longer has that
+            // entry, there is no cursor to split.
             if (journal.Back(held) < held || !journal.TryCursor(out var before)) return true;
             merged = merged with { Cursor = before, Given = 0 };
         }

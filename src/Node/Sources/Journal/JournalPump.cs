@@ -4,7 +4,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Sends the lines of one sequence to the pipeline, one batch per read.</summary>
+/// <summary>Reads one <see cref="JournalSequence"/> (the files of journald, or of one remote host), and sends its lines
+/// to the pipeline, one batch per read.</summary>
 /// <param name="whole">The journal that the sequence is part of.</param>
 /// <param name="journal">The files of the sequence. The pump owns them, unless they are the whole journal.</param>
 internal sealed class JournalPump(
@@ -45,14 +46,16 @@ internal sealed class JournalPump(
 
     public TimestampBacklog Backlog { get; } = new(setting.Host.Time);
 
-    /// <summary>Whether this is the journal's only sequence, in which case libsystemd tracks its files.</summary>
+    /// <summary>Whether the pump reads through the handle of the whole journal, as it does if its sequence has been the
+    /// only one since the journal was opened. libsystemd then tracks new and removed files itself.</summary>
     public bool ReadsWhole => _journal == whole;
 
     /// <summary>Whether the last entry read is more than a minute in the future. libsystemd may then skip the entries
     /// of the next boot.</summary>
     public bool IsAhead => Sequence.IsJournald && _lines.Place?.StoredAt > setting.Now + SkewMax;
 
-    /// <summary>The time up to which entries have been passed, in microseconds.</summary>
+    /// <summary>The time of the last entry read, in microseconds. Before the first entry, it is just before the start
+    /// time.</summary>
     public long ReadTo => _lines.Place?.StoredAt ?? _start - 1;
 
     /// <summary>The timestamp of the entry that <see cref="TryPeek"/> has found, in microseconds.</summary>
@@ -79,7 +82,8 @@ internal sealed class JournalPump(
         Backlog.FindEndAsync = () => Task.FromResult(FindEnd());
     }
 
-    /// <summary>Starts again if the clock was set back before the first entry.</summary>
+    /// <summary>Starts again at the earlier time <paramref name="start"/>, if no entry has been read yet and the clock
+    /// was set back by more than a minute.</summary>
     public bool TryStartEarlier(long start)
     {
         if (_lines.Place is not null || start + SkewMax >= _start) return false;
@@ -87,8 +91,9 @@ internal sealed class JournalPump(
         return true;
     }
 
-    /// <summary>Continues in the files that the sequence has now.</summary>
-    /// <returns>False if they have changed again.</returns>
+    /// <summary>Reopens the sequence with its current files, for example after a rotation, and continues at the same
+    /// entry.</summary>
+    /// <returns>False if the files have changed again since they were listed.</returns>
     public bool TryReopen(JournalSequence current)
     {
         if (!ReadsWhole && current.Files.SequenceEqual(Sequence.Files)) return true;
@@ -131,7 +136,8 @@ internal sealed class JournalPump(
     }
 
     /// <param name="until">As in <see cref="JournalLines.Fill"/>.</param>
-    /// <returns>True at the sequence's end. After a long wait for the pipeline, that end is out of date.</returns>
+    /// <returns>True if the sequence was read to its end. False if it may have more entries, which is also assumed if
+    /// the pipeline took <see cref="SendTimeMax"/> or longer to accept the batch.</returns>
     public async ValueTask<bool> ReadAsync(long until, CancellationToken cancel)
     {
         var (labels, asJson) = setting.Form();
@@ -142,7 +148,8 @@ internal sealed class JournalPump(
         return isEnd && sendTime < SendTimeMax;
     }
 
-    /// <summary>Sends the held lines that have timed out. Call it only when the sequence has no unread entry.</summary>
+    /// <summary>Sends the held lines that have timed out. Unless <paramref name="ending"/> is true, call it only when
+    /// the sequence has no unread entry.</summary>
     /// <param name="ending">Whether to send all held lines, regardless of timeouts.</param>
     public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {

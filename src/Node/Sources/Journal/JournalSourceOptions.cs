@@ -27,7 +27,8 @@ public sealed record JournalSourceOptions : IValidated
     public string Path { get; init; } = "";
 
     /// <summary>Journal namespaces to read besides the main journal; <c>"*"</c> selects all. Their lines get the label
-    /// <c>journal_namespace</c>. The status notes the namespaces that are not read, unless the list is empty.</summary>
+    /// <c>journal_namespace</c>. <c>weir status</c> shows a note for namespaces that no component reads. Setting this
+    /// argument to <c>[]</c> turns the note off.</summary>
     [Argument("namespaces")]
     public IReadOnlyList<string>? Namespaces { get; init; }
 

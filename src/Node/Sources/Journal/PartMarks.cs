@@ -39,7 +39,8 @@ internal sealed class PartMarks
     /// <summary>Identifies the container's stdout or stderr. Each has at most one unfinished line.</summary>
     public string CreateStreamKey() => Join(_container, _priority);
 
-    /// <summary>Identifies the line. The key changes when the stream starts another line, as after a restart of the
+    /// <summary>Identifies a long line by the id of the writing process and, with Docker, by
+    /// <c>CONTAINER_PARTIAL_ID</c>. A part with a different key belongs to another line, as after a restart of the
     /// container.</summary>
     public string CreateLineKey() => Join(_process, _line);
 

@@ -44,7 +44,9 @@ internal sealed class PartialLines
 
     public void Remove(PartialLine line) => _lines.Remove(line);
 
-    /// <summary>Finds a line that must not wait for more parts.</summary>
+    /// <summary>Finds an unfinished line that has to be sent as it is: the oldest if there are more than
+    /// <see cref="LinesMax"/>, or else one that has waited longer than <see cref="WaitMax"/> for its next
+    /// part.</summary>
     /// <param name="now">The journal's time, in microseconds.</param>
     public PartialLine? FindOverdue(long now)
     {

@@ -2,9 +2,11 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Journal;
 
-/// <summary>Reports the entries of one sequence that libsystemd skips without an error.</summary>
-/// <remarks>A jump in the sequence numbers is only a suspicion. Denied files, other machines and a write that journald
-/// repeats after a rotation leave one too, so the headers of the files have to confirm it.</remarks>
+/// <summary>Reports the entries of one <see cref="JournalSequence"/> that libsystemd skips without an error, because
+/// their file is damaged or was removed.</summary>
+/// <remarks>A jump in the sequence numbers does not prove a loss. Denied files, entries of other machines, and a write
+/// that journald repeats after a rotation also cause jumps, so the headers of the files have to confirm the
+/// loss.</remarks>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, bool isJournald)
 {
@@ -61,7 +63,8 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
         return endsLater && beginsEarlier;
     }
 
-    /// <summary>Counts the numbers between two entries that are in the range of no file.</summary>
+    /// <summary>Counts the sequence numbers between <paramref name="from"/> and <paramref name="to"/> that lie outside
+    /// every file's range from its first to its last entry.</summary>
     private static long CountUncovered(List<JournalHeader> files, long from, long to)
     {
         var uncovered = 0L;
@@ -85,8 +88,9 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
         var isLoss = damaged > 0;
         var left = missing - damaged;
 
-        // Count the remaining gap as removed entries only if the evidence is complete. After a postponed check, files
-        // that were read may be gone too. A gap of one number is a write that journald has repeated.
+        // Count the rest of the gap as removed entries only if the remaining files prove it. They do not after a
+        // postponed check, because files that were already read may have been removed meanwhile too. A gap of a single
+        // sequence number is no loss: it comes from a write that journald has repeated.
         var hasAllFiles = !headers.Contains(null) && (!isJournald || JournalAccess.IsOfHost(setting.Options.Path));
         if (!isNumbered || left <= 1 || !hasAllFiles || _isPostponed || from.StoredAt < FollowedSince) return isLoss;
         // The gap is no loss if it comes from a flush, which copies the volatile journal under new numbers and then

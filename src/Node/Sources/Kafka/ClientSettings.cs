@@ -95,8 +95,9 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
     }
 
     /// <summary>Reads the trusted certificates that <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name, because
-    /// librdkafka's built-in OpenSSL ignores these variables. As in Go, each replaces only its own default, and an
-    /// unreadable file is skipped.</summary>
+    /// librdkafka's built-in OpenSSL ignores these variables. As in Go, <c>SSL_CERT_FILE</c> replaces only the default
+    /// bundle files, <c>SSL_CERT_DIR</c> replaces only the default folders, and an unreadable file is
+    /// skipped.</summary>
     /// <returns>Certificates as PEM; null if neither variable is set.</returns>
     private string? ReadSystemRoots()
     {

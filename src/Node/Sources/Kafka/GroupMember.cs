@@ -51,7 +51,8 @@ internal sealed class GroupMember : IDisposable
             Faults = [.. _health.FindTimedFaults(_ends.Stall)],
         };
 
-    /// <summary>Reads until it is cancelled, or needs other certificates. Then it leaves the group.</summary>
+    /// <summary>Reads messages until it is cancelled, or until connections fail and the certificate files have changed.
+    /// Then it leaves the group.</summary>
     /// <exception cref="ComponentException">librdkafka reported a fatal error.</exception>
     public void Run()
     {

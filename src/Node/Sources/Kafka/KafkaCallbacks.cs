@@ -85,7 +85,8 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
         }));
     }
 
-    /// <remarks>The client's handlers catch all exceptions, and throw them from its next call.</remarks>
+    /// <remarks>No exception of a handler reaches the native caller: Confluent.Kafka's handlers catch all exceptions,
+    /// and the consumer throws them from its next call.</remarks>
     private static void Call(nint client, Kind kind, object?[] arguments)
     {
         if (client != 0 && Clients.TryGetValue(GetOpaque(client), out var callbacks))

@@ -8,8 +8,10 @@ namespace Weir.Node.Sources.Kafka;
 /// <summary>librdkafka, loaded when a topic is first read: nothing else needs it.</summary>
 internal static class KafkaLibrary
 {
-    /// <remarks>Confluent.Kafka finds its imports by reflection, so the native build has to keep them. It keeps only
-    /// those for <c>librdkafka.so</c>: the search for another build then ends in an invalid operation.</remarks>
+    /// <remarks>Confluent.Kafka finds its P/Invoke methods by reflection, so the attribute keeps them from being
+    /// trimmed from the native build. It keeps only the methods for <c>librdkafka.so</c>. If that file cannot be
+    /// loaded, Confluent.Kafka tries other builds of the library, which ends in an
+    /// <see cref="InvalidOperationException"/>.</remarks>
     /// <exception cref="ComponentException">librdkafka cannot be loaded.</exception>
     [DynamicDependency(
         DynamicallyAccessedMemberTypes.PublicMethods | DynamicallyAccessedMemberTypes.NonPublicMethods,

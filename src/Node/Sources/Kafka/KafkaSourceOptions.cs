@@ -34,7 +34,7 @@ public sealed record KafkaSourceOptions : IValidated
     public string Assignor { get; init; } = "range";
 
     /// <summary>How long the group waits for an unresponsive member before reassigning its partitions. Brokers allow 6s
-    /// to 30m by default. Alloy has no such argument, and uses the default.</summary>
+    /// to 30m by default. Alloy has no such argument, and always uses 10s.</summary>
     [Argument("session_timeout")]
     [Range(Min = "1s", Max = "30m")]
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(10);
@@ -52,9 +52,9 @@ public sealed record KafkaSourceOptions : IValidated
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Relabeling rules for each message. They can use <c>labels</c>, and <c>__meta_kafka_topic</c>,
-    /// <c>_partition</c>, <c>_group_id</c>, <c>_member_id</c>, <c>_message_key</c> and
-    /// <c>_message_offset</c>.</summary>
+    /// <summary>Relabeling rules for each message. They can use the labels in <c>labels</c>, and
+    /// <c>__meta_kafka_topic</c>, <c>__meta_kafka_partition</c>, <c>__meta_kafka_group_id</c>,
+    /// <c>__meta_kafka_member_id</c>, <c>__meta_kafka_message_key</c> and <c>__meta_kafka_message_offset</c>.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 

@@ -9,8 +9,8 @@ namespace Weir.Node.Sources.Kafka;
 /// <summary>Converts the message that librdkafka has just read to a line.</summary>
 internal sealed class MessageLines(KafkaContext context)
 {
-    /// <summary>Longer messages are truncated. This is four times a broker's default limit, and the most that Loki
-    /// accepts.</summary>
+    /// <summary>Longer messages are truncated. This is four times a broker's default limit for a message, and far more
+    /// than Loki's default <c>max_line_size</c> of 256 KiB.</summary>
     public const int LineBytesMax = 4 * 1024 * 1024;
 
     /// <summary>Message keys are truncated to this length for relabeling. It is twice Loki's limit for a label

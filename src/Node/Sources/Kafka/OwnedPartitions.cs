@@ -2,7 +2,8 @@ using Confluent.Kafka;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>The partitions that are assigned to this group member. Used only by the member's thread.</summary>
+/// <summary>The partitions that are assigned to this group member. Used only by the member's thread, except for the
+/// properties that are marked as thread-safe.</summary>
 /// <param name="handOver">Cancelled when the grace period after a stop has ended.</param>
 internal sealed class OwnedPartitions(
     KafkaContext context, KafkaSourceOptions options, MessageLines lines, KafkaHealth health,

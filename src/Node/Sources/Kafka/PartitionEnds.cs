@@ -4,8 +4,9 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Sources.Kafka;
 
 /// <summary>Keeps the end offsets of a member's partitions current. Any thread can read the properties.</summary>
-/// <remarks>The library learns an end from each fetch. But it stops fetching while its queue is full, and silently
-/// retries a leader that fails. So in each period, one partition whose end has not moved is queried.</remarks>
+/// <remarks>librdkafka learns a partition's end offset from each fetch. That offset can be stale, because librdkafka
+/// stops fetching while its queue is full, and silently retries a partition leader that fails. Every 10 s, this class
+/// therefore asks the broker about one partition whose end offset has not moved.</remarks>
 internal sealed class PartitionEnds(IConsumer<int, int> consumer, TimeProvider time)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);

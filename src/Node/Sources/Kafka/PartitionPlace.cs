@@ -3,11 +3,13 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>What the spool stores beside a partition's offset, to compare that offset with the group's.</summary>
+/// <summary>The values that the spool stores beside a partition's offset, to compare that offset with the consumer
+/// group's committed offset.</summary>
 /// <param name="Committed">The group's offset, as far as it is known.</param>
 /// <param name="TimestampMax">The newest timestamp of the messages read, in milliseconds. While the group has no
 /// offset, it distinguishes a recreated topic from the old one.</param>
-/// <param name="Obsolete">The group's offset from before the partition's offsets went back.</param>
+/// <param name="Obsolete">The offset that the group had before the topic was recreated or truncated. A group that still
+/// has this offset counts as having none.</param>
 /// <seealso href="docs/formats/kafka-positions.md"/>
 internal readonly record struct PartitionPlace(
     long Committed, long TimestampMax = PartitionPlace.None, long Obsolete = PartitionPlace.None)

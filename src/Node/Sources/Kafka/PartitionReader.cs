@@ -7,7 +7,8 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Kafka;
 
 /// <summary>Sends the lines of one assigned partition to the pipeline, and tracks their offsets.</summary>
-/// <remarks>Used only by the member's thread. One send at a time runs in the background.</remarks>
+/// <remarks>Used only by the group member's thread, except for the properties that are marked as thread-safe. One send
+/// at a time runs in the background.</remarks>
 /// <param name="handOver">Cancelled when the grace period after a stop has ended.</param>
 internal sealed class PartitionReader(
     KafkaContext context, KafkaHealth health, MessageLines lines, TopicPartition partition, SourceKey key,
@@ -20,8 +21,8 @@ internal sealed class PartitionReader(
     private string _member = "";
     private long? _damagedAt;
 
-    // In this order: the offset of the first message not yet read, not yet sent to the pipeline, not yet given to
-    // librdkafka for a commit, and not yet committed.
+    // Each of these is the offset of the first message that has not yet been read (_next), sent to the pipeline
+    // (_sent), given to librdkafka for a commit (_offered), or committed (_committed).
     private long _next;
     private long _sent;
     private long _offered;
@@ -33,9 +34,11 @@ internal sealed class PartitionReader(
     private long _timestampMax = PartitionPlace.None;
     private long _obsolete = PartitionPlace.None;
 
-    /// <summary>Whether the reader is checking that its stored position belongs to this topic. This happens if the
-    /// spool has a position and the group has none, as after a kill before the first commit or for a recreated topic.
-    /// Messages before the position are skipped, unless they are newer than all that were read.</summary>
+    /// <summary>Whether the reader is checking that its stored position belongs to this topic, and not to a deleted
+    /// topic of the same name. The check runs if the spool has a position and the group has none, as after a kill
+    /// before the first commit.</summary>
+    /// <remarks>The reader starts at the oldest message, and skips those before the position. If one of them is newer
+    /// than every message read so far, the topic was recreated, and delivery starts with that message.</remarks>
     private bool _isVerifying;
     private bool _hasSkipped;
 
@@ -249,8 +252,9 @@ internal sealed class PartitionReader(
         End = _reached = _next = next;
     }
 
-    /// <summary>Reports messages that were deleted before they were read. librdkafka cannot report them, because
-    /// verification starts at the oldest message.</summary>
+    /// <summary>Reports messages that were deleted before they were read, if the partition's oldest offset is beyond
+    /// the stored position. librdkafka cannot report them while <see cref="_isVerifying"/> is set, because it was told
+    /// to start at the oldest message instead of that position.</summary>
     private void CheckOldest(long offset)
     {
         if (_hasSkipped || offset <= _next) return;
@@ -273,7 +277,8 @@ internal sealed class PartitionReader(
         }
     }
 
-    /// <remarks>A send that fails abandons its checkpoint, so its lines are read again.</remarks>
+    /// <summary>Waits for the running send, and ignores its failure. A failed send abandons its checkpoint, so its
+    /// lines are read again.</summary>
     private void WaitForSend() =>
         Sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
 }

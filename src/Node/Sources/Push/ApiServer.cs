@@ -25,7 +25,8 @@ internal sealed record ListenerSettings
     /// <summary>A connection without a request for this long is closed.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>How long requests in flight may take to finish at a stop.</summary>
+    /// <summary>How long requests in flight may take to finish at a stop. <see cref="ApiServer"/> caps it at 5
+    /// s.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The clock of <see cref="StopTimeout"/>.</summary>
@@ -70,8 +71,8 @@ internal sealed class ApiServer : IAsyncDisposable
     /// <summary>Maximum number of concurrent connections, unless <c>conn_limit</c> is set.</summary>
     public const int ConnectionsMax = 1024;
 
-    /// <summary>The cap on <c>graceful_shutdown_timeout</c>. The process is exiting, and senders retry requests that
-    /// got no response.</summary>
+    /// <summary>The cap on <c>graceful_shutdown_timeout</c>, when the process exits and when a reload replaces the
+    /// server. A short wait is enough, because senders retry requests that got no response.</summary>
     private static readonly TimeSpan StopTimeoutMax = TimeSpan.FromSeconds(5);
 
     private readonly WebApplication _application;
@@ -88,7 +89,9 @@ internal sealed class ApiServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.AllowAlternateSchemes = true; // HTTP/2 without TLS uses the scheme http
+            // PriorKnowledge makes an HTTP/2 connection without TLS look like a TLS connection to Kestrel, but its
+            // requests still have the scheme http.
+            kestrel.AllowAlternateSchemes = true;
             kestrel.Limits.MaxRequestBodySize = settings.BodyBytesMax;
             kestrel.Limits.MaxConcurrentConnections = settings.ConnectionsMax;
             kestrel.Limits.RequestHeadersTimeout = settings.HeadTimeout;

@@ -13,7 +13,8 @@ internal interface IPushListenerOptions
     /// <summary>Maximum size of a push after decompression.</summary>
     ByteSize MessageSizeMax { get; }
 
-    /// <summary>How long requests in flight may take to finish at a stop.</summary>
+    /// <summary>How long requests in flight may take to finish at a stop. <see cref="ApiServer"/> caps it at 5
+    /// s.</summary>
     TimeSpan GracefulShutdownTimeout { get; }
 
     ApiHttpOptions Http { get; }
@@ -66,7 +67,7 @@ public sealed record ApiSourceOptions : LineListenerOptions, IPushListenerOption
     public ByteSize MessageSizeMax { get; init; } = new(100 * 1024 * 1024);
 
     /// <summary>Maximum number of active tenants. Additional tenants get status 429. A tenant becomes inactive after
-    /// ten minutes without a push.</summary>
+    /// ten minutes without a push, unless it still has a backlog.</summary>
     [Range(Min = "1", Max = "100000")]
     [Argument("max_tenants")]
     public int TenantsMax { get; init; } = 1000;
@@ -119,7 +120,8 @@ public sealed record ApiHttpOptions : IListenerOptions
     [Block("http2")]
     public ApiHttp2Options? Http2 { get; init; }
 
-    /// <summary>Requires authentication. Without this block, anyone who can reach the listener can push.</summary>
+    /// <summary>Requires authentication. Without this block, anyone who can reach the listener can push, unless another
+    /// setting requires credentials, such as client certificates in <c>tls</c>.</summary>
     [Block("auth")]
     public ApiAuthOptions? Auth { get; init; }
 

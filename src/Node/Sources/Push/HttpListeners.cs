@@ -85,8 +85,9 @@ internal sealed class HttpListeners(IComponentHost host)
         }
     }
 
-    /// <summary>Waits for cancellation or for any listener to lose its port, then stops all listeners and throws. Their
-    /// sockets stay open for the next arguments.</summary>
+    /// <summary>Waits for cancellation, or for any listener to lose its port. Then stops all listeners, and throws
+    /// <see cref="OperationCanceledException"/>. Their sockets stay open, so that the listeners that start after a
+    /// reload can take them over.</summary>
     private static async Task WaitForEndAsync(List<ListenSocket> sockets, CancellationToken cancel)
     {
         using var any = CancellationTokenSource.CreateLinkedTokenSource(

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Options;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary>Lets Kestrel accept connections from a leased socket. Its own transport closes the socket at a stop.
-/// </summary>
+/// <summary>Lets Kestrel accept connections from a <see cref="ListenSocket"/>, which must stay open for the next
+/// listener. Kestrel's default transport would close the socket when the server stops.</summary>
 internal sealed class LeasedTransport(SocketTransportFactory sockets, ListenSocket socket) : IConnectionListenerFactory
 {
     public static void AddTo(IServiceCollection services, ListenSocket socket)
@@ -25,8 +25,8 @@ internal sealed class LeasedTransport(SocketTransportFactory sockets, ListenSock
         EndPoint endpoint, CancellationToken cancellationToken = default) =>
         new Listener(await sockets.BindAsync(endpoint, cancellationToken), socket);
 
-    /// <param name="inner">Kestrel's own listener. It is never disposed, because that would close the socket. Its
-    /// buffers come from the shared pool.</param>
+    /// <param name="inner">Kestrel's own listener. It is never disposed, because that would close the socket. This
+    /// leaks no buffers, because they belong to the shared pool.</param>
     private sealed class Listener(IConnectionListener inner, ListenSocket socket) : IConnectionListener
     {
         private readonly CancellationTokenSource _unbound =

@@ -56,7 +56,8 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
             var begin = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, Preface.Length)).ToArray();
             var isLike = Preface.AsSpan().StartsWith(begin);
             var isKnown = !isLike || begin.Length == Preface.Length || read.IsCompleted;
-            // Consume nothing. Bytes that are marked as examined are returned again only when more have arrived.
+            // Consume nothing, because Kestrel still has to read these bytes. While the protocol is unknown, mark them
+            // as examined, so that the next read waits for more bytes.
             input.AdvanceTo(read.Buffer.Start, isKnown ? read.Buffer.Start : read.Buffer.End);
             if (isKnown) return isLike && begin.Length == Preface.Length;
         }

@@ -8,10 +8,11 @@ using Weir.Routing.Pipeline.Process;
 namespace Weir.Node.Sources.Push;
 
 /// <summary>Feeds pushes to the pipeline one at a time, and reports when each is durable.</summary>
-/// <remarks>Each batch has a sequence number as its position. Once that is committed, so are its lines, including those
-/// that stages still hold.</remarks>
+/// <remarks>Each batch gets a sequence number, which serves as the source's position. Once that position is committed
+/// to the spool, the batch's lines are durable. Lines that stages still hold are stored with the position.</remarks>
 /// <param name="open">Opens the inlet to the downstream components.</param>
-/// <param name="hasOwnTimes">Whether the data has the sender's timestamps, so that equal bytes are duplicates, even
+/// <param name="hasOwnTimes">Whether the data has the sender's timestamps, so that two pushes with equal bytes are
+/// duplicates. If so, the digests of unanswered pushes are stored with the position, to recognize their retries even
 /// after a crash.</param>
 [SuppressMessage("Design", "CA1001", Justification = "Each run disposes the held lines when it ends.")]
 internal sealed class PushIntake(
@@ -74,7 +75,7 @@ internal sealed class PushIntake(
     /// <summary>Called when a request stops waiting. A queued push is withdrawn. A push that has entered the pipeline
     /// is remembered for the sender's retry.</summary>
     /// <param name="isGone">Whether the sender has disconnected, and so gets no response.</param>
-    /// <returns>True if the push has become durable meanwhile.</returns>
+    /// <returns>True if the push has become durable meanwhile, and its sender is still connected.</returns>
     public bool Leave(ReceivedPush push, bool isGone)
     {
         lock (_gate)
@@ -177,7 +178,8 @@ internal sealed class PushIntake(
     {
         for (long? releasedAt = null; ;)
         {
-            // Release held lines between pushes too: pushes may never reach the stage that holds them.
+            // Release timed-out held lines even while pushes keep arriving, because the lines of those pushes may never
+            // reach the stage that holds the earlier ones.
             var isHolding = _held.IsActive;
             if (isHolding && (releasedAt is not { } at || host.Time.GetElapsedTime(at) >= ReleaseInterval))
             {
@@ -195,7 +197,8 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <summary>Whether no later start resumes held lines: the node is leaving, or the source was removed.</summary>
+    /// <summary>Whether the node is leaving for good, or this source was removed from the configuration. In both cases,
+    /// no later start would send the lines that stages still hold.</summary>
     private bool IsLeaving =>
         host.Events.IsLeaving || host.ListConfigured()?.All(component => component.Id != host.Id) == true;
 
@@ -235,15 +238,15 @@ internal sealed class PushIntake(
         return _held.EndStep();
     }
 
-    /// <summary>Stores a position without a batch and without a list of pushes.</summary>
+    /// <summary>Stores a new position without sending a batch. The position lists no unanswered pushes.</summary>
     private async ValueTask NoteAsync(CancellationToken cancel)
     {
         (await BeginAsync(null, cancel)).Release();
         _held.EndStep();
     }
 
-    /// <summary>Clears the stored list of pushes once all are answered. After that, equal bytes are a new
-    /// push.</summary>
+    /// <summary>Removes the digests of unanswered pushes from the stored position, once all pushes are answered. After
+    /// a later restart, a push with the same bytes then counts as a new push instead of a retry.</summary>
     private async ValueTask ForgetAnsweredAsync(CancellationToken cancel)
     {
         lock (_gate)
@@ -252,8 +255,9 @@ internal sealed class PushIntake(
         _isNoted = false;
     }
 
-    /// <summary>At a stop, stores only the pushes whose senders were told to retry. All others were answered, so after
-    /// the next start equal bytes are a new push.</summary>
+    /// <summary>At a stop, stores a last position that lists only the pushes whose senders were told to retry. All
+    /// other pushes were answered, so after the next start, a request with the same bytes as one of those counts as a
+    /// new push.</summary>
     private void NotePutOff()
     {
         lock (_gate)
@@ -271,7 +275,9 @@ internal sealed class PushIntake(
         }
     }
 
-    /// <summary>Builds a position's context, which lists the pushes that are still unanswered.</summary>
+    /// <summary>Builds a position's context, which lists the digests of the pushes that are still unanswered. The
+    /// context is empty unless the position is for the last batch of a push, and the data has the sender's
+    /// timestamps.</summary>
     private string ContextOf(ReceivedPush? push)
     {
         if (push is null || !hasOwnTimes) return "";
@@ -307,7 +313,9 @@ internal sealed class PushIntake(
                 checkpoint.IsAwaited = true;
                 await inlet.SendAsync(batch, _sequence, cancel);
                 (_sent, _sending) = (_sent + count, _sending - count);
-                // Check IsComplete before IsSent, because a builder marks a checkpoint as sent before releasing it.
+                // The push must wait for a commit if the held lines have changed, or if any of its lines are still in
+                // the pipeline or have reached a destination. Check IsComplete before IsSent, because a fragment
+                // builder marks a checkpoint as sent before releasing it.
                 isStored |= await EndStepAsync(inlet, cancel) || !checkpoint.IsComplete || checkpoint.IsSent;
             }
 

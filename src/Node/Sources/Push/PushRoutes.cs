@@ -13,7 +13,8 @@ namespace Weir.Node.Sources.Push;
 internal readonly record struct PushedBatches(
     IReadOnlyList<IBatch> Batches, int Count, long BytesHeld, int Unwanted = 0, RefusedStreams? Refused = null)
 {
-    /// <summary>Whether a part of the push was skipped. Needed only if it has no entries.</summary>
+    /// <summary>Whether a part of the push was skipped because it was not understood. The value is used only if the
+    /// push has no entries, to report a sender that uses the wrong format.</summary>
     public bool HasUnknownFields { get; init; }
 
     /// <inheritdoc cref="ReceivedPush.HasExemplars"/>
@@ -21,8 +22,9 @@ internal readonly record struct PushedBatches(
 }
 
 /// <summary>The request handling that all push sources share, regardless of format.</summary>
-/// <remarks>Responds with 204 once the data is in the spool. Otherwise it responds with 503 or 429, so that the sender
-/// retries. A retry joins the first attempt if that is still in the pipeline.</remarks>
+/// <remarks>Responds with 204 once the data is in the spool. If the source is overloaded or has too many tenants, it
+/// responds with 503 or 429, so that the sender retries. If the first attempt is still in the pipeline, the retry waits
+/// for it instead of being stored again.</remarks>
 /// <param name="format">The name of the expected format, for error messages.</param>
 internal abstract class PushRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,

@@ -16,7 +16,8 @@ internal interface IPushTarget : IDisposable
     ValueTask ReleaseAsync(bool ending, CancellationToken cancel);
 }
 
-/// <summary>The receivers of a <c>loki.source.api</c>.</summary>
+/// <summary>The <c>forward_to</c> receivers of a source to which lines are pushed, such as
+/// <c>loki.source.api</c>.</summary>
 internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo, IComponentHost? source = null)
     : IPushTarget
 {

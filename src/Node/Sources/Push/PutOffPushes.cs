@@ -1,8 +1,9 @@
 namespace Weir.Node.Sources.Push;
 
 /// <summary>Pushes that entered the pipeline although their senders were told to retry. The next push with the same
-/// bytes counts as that retry, and waits for the first attempt instead.</summary>
-/// <remarks>Each entry is matched only once, so every successful response stands for separately stored lines.</remarks>
+/// bytes counts as that retry, and waits for the first attempt instead of being stored again.</summary>
+/// <remarks>Each remembered push matches only one retry. If two senders push the same bytes and both get a successful
+/// response, the lines have therefore been stored twice.</remarks>
 internal sealed class PutOffPushes(TimeProvider time)
 {
     /// <summary>Maximum number of remembered pushes. The oldest is evicted first.</summary>

@@ -95,7 +95,8 @@ internal sealed class ReceivedPush(
     /// <summary>The push's state. Accessed only under the lock of <see cref="PushIntake"/>.</summary>
     public PushState State { get; set; }
 
-    /// <summary>The position after its last batch.</summary>
+    /// <summary>The sequence number of the push's last batch. The push is durable once the source's committed position
+    /// has reached it.</summary>
     public long Sequence { get; set; }
 
     /// <summary>When the push entered the pipeline, as a <see cref="TimeProvider"/> timestamp.</summary>

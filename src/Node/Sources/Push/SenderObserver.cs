@@ -16,7 +16,8 @@ internal static class SenderObserver
     private const byte TlsHandshake = 0x16;
     private const int ReceiverTestBytesMax = 32; // the size limit of weir doctor's test request, with gzip framing
 
-    /// <summary>A connection that is silent for longer is served without being observed.</summary>
+    /// <summary>How long to wait for a connection's first bytes. A connection that is silent for longer is still
+    /// served, but a failure of its handshake is not recorded.</summary>
     private static readonly TimeSpan FirstBytesWait = TimeSpan.FromSeconds(1);
 
     private static readonly string[] IngestionPaths =

@@ -27,8 +27,8 @@ internal sealed class UnansweredPushes
     public UnansweredPushes(SourcePosition? last, TimeProvider time)
     {
         (_time, _since) = (time, time.GetTimestamp());
-        // The context is valid only if its sequence number equals the position's offset. A lower offset means that a
-        // stage was still holding lines of the push, so its retry must be accepted.
+        // The stored digests are valid only if the sequence number in the context equals the position's offset. A lower
+        // offset means that some lines of the push were not in the spool yet, so its retry must be stored.
         if (last?.Context.Split(' ') is not [var number, var digestsText] || number != TextOf(last.Offset)) return;
         var bytes = new byte[digestsText.Length];
         if (!Convert.TryFromBase64String(digestsText, bytes, out var length) || length < PushDigest.KeyBytes) return;
@@ -56,7 +56,8 @@ internal sealed class UnansweredPushes
         }
     }
 
-    /// <summary>Makes the context of a push's position.</summary>
+    /// <summary>Encodes the offset, the digest key and the digests of the unanswered pushes as the text that is stored
+    /// in <see cref="SourcePosition.Context"/>.</summary>
     /// <param name="offset">The offset of the position.</param>
     /// <param name="pushes">The digests of the unanswered pushes, oldest first.</param>
     public string Write(long offset, IEnumerable<PushDigest> pushes)

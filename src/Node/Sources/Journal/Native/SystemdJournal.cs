@@ -205,8 +205,9 @@ internal sealed class SystemdJournal : IJournal
         return result > 0;
     }
 
-    /// <remarks>libsystemd silently skips the files of a directory that it cannot use, so each new file is opened
-    /// alone. It must fail two checks, because journald may just be creating it.</remarks>
+    /// <remarks>libsystemd silently skips unusable files when it opens a directory, so each new file is tested by
+    /// opening it alone. A file is reported only if it fails in two consecutive checks, because journald may just be
+    /// creating it.</remarks>
     public Fault? CheckAccess()
     {
         var (access, before) = (CheckAccess(_path), _openResults);
