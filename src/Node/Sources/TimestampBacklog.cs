@@ -12,7 +12,8 @@ internal sealed class TimestampBacklog(TimeProvider time)
     /// <summary>The log's last entry is looked up only if the reader is further behind the clock than this.</summary>
     private const long BehindMin = 8 * UnixNanoseconds.PerSecond;
 
-    /// <summary>A shorter wait for data is a gap in the transfer, and not the end of the log.</summary>
+    /// <summary>A reader that has waited for data longer than this counts as caught up. A shorter wait may be only a
+    /// pause in the transfer.</summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -20,7 +21,8 @@ internal sealed class TimestampBacklog(TimeProvider time)
     private long? _waitingSince;
     private long _position, _end, _contact;
 
-    /// <summary>Finds the timestamp of the log's last entry. If it fails or returns 0, the clock is used.</summary>
+    /// <summary>Finds the timestamp of the log's last entry. If the function is not set, fails or returns 0, the
+    /// backlog is measured up to the current time.</summary>
     public Func<Task<long>>? FindEndAsync { get; set; }
 
     public DateTimeOffset? LastContact =>

@@ -2,7 +2,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>The state of an endpoint's copy of a fragment. Spools store the numbers.</summary>
+/// <summary>The state of an endpoint's copy of a fragment. The numeric values are stored in the spool, so they must not
+/// change.</summary>
 internal enum CopyState
 {
     /// <summary>The table has no row for this fragment and endpoint.</summary>

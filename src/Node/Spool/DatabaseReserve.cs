@@ -16,7 +16,8 @@ internal sealed class DatabaseReserve : IDisposable
     /// it may be new pages of the database.</summary>
     public const long FileBytes = 5L << 20;
 
-    /// <summary>Each reserve uses at most one eighth of the free disk space. The rest is for data.</summary>
+    /// <summary>The reserve in each of the two files is at most one eighth of the free disk space, counting the space
+    /// that is already reserved as free. The rest is for data.</summary>
     private const int FreeShare = 8;
 
     /// <summary>The minimum of SQLite's chunk size, by which the file grows and shrinks. It exceeds the reserve plus
@@ -44,11 +45,12 @@ internal sealed class DatabaseReserve : IDisposable
     private long _logPages;
     private bool _isLengthKept;
 
-    // The file's length when it was opened. If the log was empty then, SQLite counts the whole file as the database
-    // until it shrinks.
+    // The database file's length when it was opened, or 0 after Release. The file is kept at least this long: if the
+    // write-ahead log was empty at that time, SQLite counts the whole file as the database until the database shrinks.
     private long _openedLength;
 
-    /// <summary>Opens both files and reserves as much space as the disk has.</summary>
+    /// <summary>Opens the database file and its write-ahead log, and reserves up to <see cref="FileBytes"/> in each. It
+    /// reserves less if the disk is nearly full.</summary>
     /// <param name="sqlite">The database, which must have a write-ahead log. Dispose of the reserve after it, because
     /// closing the reserve's file handles would release SQLite's locks.</param>
     /// <exception cref="IOException">The disk failed.</exception>
@@ -82,8 +84,10 @@ internal sealed class DatabaseReserve : IDisposable
 
     /// <summary>Tops up the reserve, as far as the disk has space. The call is very cheap if the reserve is
     /// complete.</summary>
-    /// <remarks>When there is too little space, the database may not grow beyond the reserve: the log must always fit
-    /// into the database, or it could never start again from its beginning. The log is then copied sooner.</remarks>
+    /// <remarks>If less than half of the database file's reserve is available, the database is limited to the space
+    /// that is already allocated. Otherwise the write-ahead log could hold more pages than a checkpoint can copy into
+    /// the database, and SQLite could never reuse the log. If the log's own reserve is small, checkpoints run more
+    /// often.</remarks>
     public void Keep()
     {
         try
@@ -113,9 +117,10 @@ internal sealed class DatabaseReserve : IDisposable
         KeepLength();
     }
 
-    /// <summary>Chooses the chunk size by which SQLite grows and truncates the file. A checkpoint cuts the file to
-    /// whole chunks, so the length has to be a multiple of the size. Chunks are small, because a transaction that
-    /// outgrows the reserve adds a whole one.</summary>
+    /// <summary>Chooses a chunk size, the step in which SQLite grows and truncates the file, so that the file keeps the
+    /// given length. A checkpoint truncates the file to a whole number of chunks, so the length has to be a multiple of
+    /// the chunk size. The size is kept small, because a transaction that outgrows the reserve extends the file by a
+    /// whole chunk.</summary>
     public static int ChooseChunkSize(long length, long pageBytes)
     {
         var pages = (length + pageBytes - 1) / pageBytes;

@@ -73,8 +73,8 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
     }
 
     /// <summary>Removes a dead letter. Does nothing if it has already been removed.</summary>
-    /// <param name="isResent">True if the letter becomes a fragment again. Otherwise the ledger counts its entries as
-    /// discarded.</param>
+    /// <param name="isResent">True if the letter's entries are accounted for elsewhere: they become a fragment again,
+    /// were confirmed as delivered, or stay in a new letter. If false, the ledger counts them as discarded.</param>
     /// <returns>The number of entries in the removed letter; 0 if it did not exist.</returns>
     public long Remove(long id, bool isResent, SpoolChange change)
     {
@@ -109,8 +109,8 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
         database.Execute($"UPDATE dead_letters SET id = {id} WHERE id = {database.InsertedId}");
     }
 
-    /// <summary>Removes the oldest letters until the rest fits the budget: first those that an endpoint has rejected at
-    /// its series limit, and then those of the tenant that has the most.</summary>
+    /// <summary>Removes dead letters, oldest first, until the rest fits the budget. Letters that an endpoint has
+    /// rejected at its series limit go first, and then those of the tenant whose letters take the most space.</summary>
     /// <param name="bytes">Size of all letters before the transaction.</param>
     public void Discard(long bytes, SpoolChange change)
     {

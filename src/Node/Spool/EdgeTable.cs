@@ -7,9 +7,9 @@ namespace Weir.Node.Spool;
 /// <param name="Since">See <see cref="StreamCounts.EdgesSince"/>.</param>
 internal sealed record EdgeSnapshot(Dictionary<StreamHour, StreamEdge> Edges, long Since);
 
-/// <summary>Keeps a <see cref="StreamEdge"/>, which describes the newest entries for audits, for each stream and hour
-/// that has recently received entries. The edges are only in memory, so they cost no disk write. Guarded by the spool's
-/// lock.</summary>
+/// <summary>Keeps a <see cref="StreamEdge"/> for each stream and hour that has recently received entries. An edge says
+/// where the counted entries end, so that an audit can tell them from entries that are read while it runs. The edges
+/// are only in memory, so they cost no disk write. Guarded by the spool's lock.</summary>
 internal sealed class EdgeTable
 {
     /// <summary>The most edges that are kept, about 1 MB. Each stream may have two, because it has an edge in both

@@ -33,7 +33,8 @@ internal sealed class HeldFile : IDisposable
     private bool _hasResidue; // true if unused ranges of the file may still hold lines that must be erased
 
     /// <summary>Reads the stored lines, and erases all other content of the file.</summary>
-    /// <remarks>The table is not part of the versioned schema, so an older release can still open the spool.</remarks>
+    /// <remarks>Creates the index's table <c>held</c>, which has the offsets of the lines in the file, if it is
+    /// missing. That table is not part of the versioned schema, so an older release can still open the spool.</remarks>
     /// <exception cref="IOException">The disk failed.</exception>
     public HeldFile(string directory, SqliteDatabase database, SpoolEvents events)
     {

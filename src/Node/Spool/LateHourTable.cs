@@ -4,7 +4,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
 
-/// <summary>An hour of timestamps: of one stream, or of all streams of a destination and tenant.</summary>
+/// <summary>The key of a row in the table <c>late_hours</c>: the hour in which the timestamps of late lines lie, and
+/// their stream. If the stream is <see cref="AllStreams"/>, the row covers all streams of the destination and
+/// tenant.</summary>
 internal sealed record LateHour(int Hour, int Stream, string Destination = "", string Tenant = "")
 {
     public const int AllStreams = -1;
@@ -109,7 +111,8 @@ internal sealed class LateHourTable(SqliteDatabase database)
         var late = LateDelivery.Merge(rows.GetValueOrDefault(new LateHour(at.Hour, at.Stream)), FindAll(at.Hour));
         if (late is null) return null;
 
-        // Lines that were old when they were stored may then have waited in a backlog.
+        // Lines that were already old when they were stored may then have waited in a backlog. A late delivery is
+        // recorded under the hour in which the lines were stored, so look up that hour too.
         return LateDelivery.Merge(late, FindAll((int)(late.SentMs / TimeSpan.MillisecondsPerHour)));
 
         LateDelivery? FindAll(int hour) => rows.GetValueOrDefault(new(hour, LateHour.AllStreams, destination, tenant));

@@ -75,7 +75,8 @@ internal sealed class LedgerTable
         Prune();
     }
 
-    /// <summary>The account of a source in this hour; 0 when the source is not known.</summary>
+    /// <summary>Returns the id of a source's account for the current hour, and creates the account if it is missing.
+    /// Returns 0, which means no account, if the source is empty.</summary>
     public long AccountOf(string source)
     {
         if (source.Length == 0) return 0;
@@ -114,7 +115,9 @@ internal sealed class LedgerTable
         sum = (sum.Lines + lines, sum.Bytes + bytes);
     }
 
-    /// <summary>Gives a fragment an account if it has none, and counts the copies for further endpoints.</summary>
+    /// <summary>Counts a new fragment's entries by stream. If the fragment names its source, it also gets that source's
+    /// account for the current hour, and its lines are counted as copied once for each endpoint after the
+    /// first.</summary>
     public void Enter(Fragment fragment)
     {
         _streams.Add(fragment);
@@ -140,8 +143,9 @@ internal sealed class LedgerTable
         var (destination, from, _) = replaced.Route.Key;
         _streams.Subtract(replaced.Route.Key, replacement.Streams);
 
-        // Only the lines booked as "read" move as such. The rest were booked as "again", because they reached another
-        // destination first.
+        // The fragment's lines are counted under the outcome "read", or under "again" if another destination has
+        // already counted them as read. Move at most as many "read" lines as the old tenant has, and move the rest as
+        // "again".
         using var stored = _database
             .Query("SELECT lines FROM ledger WHERE account = ?1 AND destination = ?2 AND tenant = ?3 AND outcome = ?4")
             .Bind(1, account).Bind(2, destination).Bind(3, from).Bind(4, LedgerOutcome.Read);
@@ -168,8 +172,8 @@ internal sealed class LedgerTable
         var outcome = Carrier.Of(lane)?.Outcome ?? LedgerOutcome.Delivered;
         Add(account, lane.Destination, lane.Tenant, done.Outcome ?? outcome, entries - done.Refused,
             lineBytes - done.RefusedBytes);
-        // The count goes into the bytes column, because older releases skip rows with 0 lines and would otherwise count
-        // this unknown outcome as dropped.
+        // Store the number of unverified lines in the bytes column, and 0 in the lines column. Older releases do not
+        // know this outcome and would count it as dropped, but they skip rows with 0 lines.
         if (done.Unverified > 0)
             Add(account, lane.Destination, lane.Tenant, LedgerOutcome.Unverified, lines: 0, bytes: done.Unverified);
     }

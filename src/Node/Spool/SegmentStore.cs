@@ -65,9 +65,9 @@ internal sealed class SegmentStore : IDisposable
     public static string NameOf(long number) => number.ToString("D10", CultureInfo.InvariantCulture) + Extension;
 
     /// <summary>Writes records one after another and makes them durable.</summary>
-    /// <returns>Offset of the first record.</returns>
-    /// <exception cref="IOException">The disk failed. The file is cut back, and is not written to again unless the
-    /// disk was only full.</exception>
+    /// <returns>The number of the segment, and the offset of the first record in it.</returns>
+    /// <exception cref="IOException">The disk failed. The file is cut back, and is not written to again unless the disk
+    /// was only full.</exception>
     public (long Segment, long Offset) Append(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long length)
     {
         if (_active is null || _active.Bytes >= _segmentBytesMax) Begin();
@@ -200,8 +200,9 @@ internal sealed class SegmentStore : IDisposable
         return true;
     }
 
-    /// <summary>True for the file that was appended to last. It is neither deleted nor punched: the next start learns
-    /// from it which numbers were used, and can tell an incomplete record at its end from a hole.</summary>
+    /// <summary>Whether the segment has the highest number. That file is never deleted, because the next start learns
+    /// from it which numbers were used. It gets no holes either, so that the next start cannot mistake a hole for an
+    /// incomplete record at its end.</summary>
     public bool IsNewest(Segment segment) => segment.Number == _numberNext - 1;
 
     /// <summary>Reads from the file of any segment.</summary>
@@ -233,7 +234,8 @@ internal sealed class SegmentStore : IDisposable
         return bytes;
     }
 
-    /// <summary>Cuts a file of an earlier process after the last record that the index knows.</summary>
+    /// <summary>Truncates a segment file to the given length. The index must not refer to any record after that point,
+    /// and the file must not be open for appends.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public void Cut(Segment segment, long bytes)
     {

@@ -61,7 +61,7 @@ internal sealed class SpoolIndex
     public IEnumerable<Fault> ListLosses(DateTimeOffset now) =>
         _ledger.RecentLosses.List(now).Concat(_ledger.RecentUnverified.List(now));
 
-    /// <summary>The lanes that had a backlog at startup or have had one since.</summary>
+    /// <summary>The lanes that have a backlog, and empty lanes that have not been removed yet.</summary>
     public IEnumerable<SpoolLane> Lanes => _routes.All.SelectMany(route => route.Lanes.Values);
 
     public SpoolLane? Find(LaneKey key) => _routes.Find(key);

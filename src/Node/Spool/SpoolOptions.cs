@@ -10,7 +10,8 @@ public sealed record SpoolOptions
     /// <summary>The default budget. On most hosts it is enough for an outage of several days.</summary>
     public const long BytesDefault = 10L << 30;
 
-    /// <summary>Largest segment file. Smaller ones are deleted sooner, larger ones cost less.</summary>
+    /// <summary>The size at which a segment file is closed and a new one begins. The last commit can take a file beyond
+    /// it. Smaller files can be deleted sooner, while larger ones mean fewer files to create and delete.</summary>
     public const long SegmentBytesMax = 16L << 20;
 
     /// <summary>The spool's own directory. It is created when it is missing. One process at

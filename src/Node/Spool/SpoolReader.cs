@@ -39,7 +39,8 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
     /// seconds.</summary>
     public const int AttemptsMax = 6;
 
-    /// <summary>A longer pause between two segments is assumed to be downtime of the node.</summary>
+    /// <summary>At most this much of the time between two segments counts in <see cref="MeasureInputTime"/>. The rest
+    /// is assumed to be downtime of the node.</summary>
     private const long SegmentPauseMsMax = 60_000;
 
     // The number of failed reads, by fragment id. Empty on a healthy disk.

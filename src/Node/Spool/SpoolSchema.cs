@@ -105,7 +105,7 @@ internal static class SpoolSchema
             account INTEGER NOT NULL);
         """ + LedgerTables + StreamTables;
 
-    // Each query finds rows that no valid index has. The first one fails when tables are missing.
+    // Each query finds rows that no valid index has. The first two never return a row, but fail if a table is missing.
     private static readonly string[] Rules =
     [
         "SELECT component, key, offset, context FROM positions, dead_letters, spool, accounts, ledger WHERE 0",

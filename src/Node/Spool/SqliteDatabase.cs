@@ -134,7 +134,8 @@ internal sealed class SqliteDatabase : IDisposable
 
     public void Dispose() => Close(endsLog: _reserve is not null);
 
-    /// <summary>Closes without a checkpoint, because the log may not belong to the file.</summary>
+    /// <summary>Closes the connection without a checkpoint. Use it if the database may be damaged: the write-ahead log
+    /// may then not belong to the database file, and must not be copied into it.</summary>
     public void Abandon()
     {
         _ = raw.sqlite3_db_config(_handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);

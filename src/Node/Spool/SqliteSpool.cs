@@ -315,7 +315,9 @@ public sealed class SqliteSpool : ISpool
         return backlogs;
     }
 
-    /// <summary>Moves or revises a lane's backlog. Fragments in doubt stay in doubt in their new lanes.</summary>
+    /// <summary>Runs a transaction that changes which lanes need the fragments of <paramref name="source"/>. The
+    /// source's send mark carries over to the lanes of <paramref name="endpoints"/>, so that fragments that may already
+    /// have been sent stay in doubt.</summary>
     private void Reroute(LaneKey source, string[] endpoints, Action<FragmentTable, SpoolChange> write)
     {
         lock (_writing)

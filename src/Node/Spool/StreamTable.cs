@@ -63,7 +63,8 @@ internal sealed class StreamTable
 
     public EdgeTable Edges { get; } = new();
 
-    /// <summary>Counts a fragment that is stored for the first time.</summary>
+    /// <summary>Counts the entries of a new fragment by stream and hour. A resent dead letter has no such counts, and
+    /// is only recorded in <see cref="Late"/>.</summary>
     public void Add(Fragment fragment)
     {
         foreach (var count in fragment.Streams)

@@ -2,9 +2,11 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
-/// <summary>Evaluates one binary operator. Series are matched at each step, among those that have a value.</summary>
-/// <param name="reserve">Called with the number of steps before each series beyond the operand's count is added, to
-/// enforce the query's limits.</param>
+/// <summary>Evaluates one binary operator of a LogQL metric query. Series are matched at each step, among those that
+/// have a value.</summary>
+/// <param name="reserve">Enforces the query's limits on series and values. The operands' series have already been
+/// counted, so it is called only for each result series beyond their number. Its argument is the number of
+/// steps.</param>
 internal sealed class BinaryOperation(BinaryQuery query, int steps, Action<int> reserve)
 {
     private readonly VectorMatching _matching = query.Matching;

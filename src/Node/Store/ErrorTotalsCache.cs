@@ -8,8 +8,8 @@ namespace Weir.Node.Store;
 /// new, and that must not read every summary each time. Thread-safe.</summary>
 internal sealed class ErrorTotalsCache
 {
-    /// <summary>The limit on cached totals, about 8 MB. A full store of a host with 300 kinds needs a fifth of
-    /// that.</summary>
+    /// <summary>The limit on cached totals, about 8 MB. A full store of a host with 300 kinds of errors needs a fifth
+    /// of that.</summary>
     private const int TotalsMax = 200_000;
 
     /// <summary>The memory overhead of one cached <see cref="PartRun"/>, as an equivalent number of totals.</summary>
@@ -20,9 +20,9 @@ internal sealed class ErrorTotalsCache
     private KindTable _kinds = new();
     private int _totals;
 
-    /// <summary>Prepares the cache for a query. It is cleared if a limit was reached, which also drops evicted
-    /// runs.</summary>
-    /// <returns>The table of kinds that the query must use.</returns>
+    /// <summary>Prepares the cache for a query. If the cache or its table of error kinds is full, both are cleared.
+    /// Clearing also removes the totals of lines that the store has evicted.</summary>
+    /// <returns>The table of error kinds that the query must use.</returns>
     public KindTable Open()
     {
         lock (_gate)
@@ -39,7 +39,9 @@ internal sealed class ErrorTotalsCache
         lock (_gate) return _runs.GetValueOrDefault((run, least));
     }
 
-    /// <param name="kinds">From <see cref="Open"/>. Its limit also bounds the kinds that are kept here.</param>
+    /// <param name="kinds">The table that <see cref="Open"/> returned for this query. The totals are not cached if that
+    /// table is full or has been replaced, so its limit also bounds the error kinds that the cache keeps in
+    /// memory.</param>
     public void Add(
         ulong run, LineLevel least, KindTable kinds, KeyValuePair<SummarizedKind, ErrorTotal>[] totals)
     {

@@ -16,13 +16,13 @@ internal sealed class LogStore : IDisposable
     /// <summary>The default size limit of the store's files: 1 GiB.</summary>
     public const long BytesMaxDefault = 1L << 30;
 
-    /// <summary>The base limit on attempts to free space for one push on a full disk. A large push gets one more for
-    /// each block of its size.</summary>
+    /// <summary>The limit on attempts to free space for one push on a full disk. A large push gets one more attempt for
+    /// each <see cref="StoreLimits.BlockBytes"/> of its uncompressed size.</summary>
     private const int RoomAttemptsMin = 16;
 
-    /// <summary>The gap factor of <see cref="GarbagePace"/> once the label cache overflows. Uncached labels become
-    /// garbage at over 100 MB a second. Collecting it early may take a quarter of the time, and keeps the peak 20 MB
-    /// lower.</summary>
+    /// <summary>Once the label cache overflows, the time between two early garbage collections is at least this
+    /// multiple of a collection's pause; see <see cref="GarbagePace"/>. Uncached labels become garbage at over 100 MB a
+    /// second. Collecting it early may take a quarter of the time, and keeps the peak memory 20 MB lower.</summary>
     private const int OverflowGapFactor = 3;
 
     /// <summary>Opens the store. If its file cannot be opened, nothing is thrown: the store stays closed, and reports a
@@ -122,8 +122,8 @@ internal sealed class LogStore : IDisposable
         yield return kind.Create().With("count", Catalog.DamagedParts);
     }
 
-    /// <summary>Measures the store's size and growth. The reserve has only some services, so it is excluded from the
-    /// rate and from the time span.</summary>
+    /// <summary>Measures the store's size and growth. The growth rate and the time span exclude the reserve, the older
+    /// lines of small services that eviction has spared, because it covers only some services.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public StoreUsage Measure(DateTimeOffset now)
     {

@@ -80,8 +80,8 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         _loggedCodes = [.. warnings.Select(note => note.Code)];
     }
 
-    /// <summary>Fills the <see cref="ErrorTotalsCache"/>, so that even the first list of errors has to read only its
-    /// own period.</summary>
+    /// <summary>Fills the <see cref="ErrorTotalsCache"/> in advance. A query for errors also needs the totals from
+    /// before its period to tell which errors are new, and even the first query then finds them in the cache.</summary>
     private void TotalErrors(CancellationToken cancel)
     {
         using var timeUp = new CancellationTokenSource(TotalTimeMax, _time);
@@ -94,7 +94,7 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         }
         catch (Exception failure) when (failure is OperationCanceledException or IOException)
         {
-            // The next query adds the missing totals, and reports a failure.
+            // The next query computes the missing totals. If the store cannot be read, that query reports the failure.
         }
     }
 }

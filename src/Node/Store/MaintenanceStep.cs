@@ -23,8 +23,8 @@ internal sealed class MaintenanceStep(string task, Func<bool> tryWork, Func<long
     /// <summary>Discards unfinished work after a failure.</summary>
     public Action? CleanUp { get; init; }
 
-    /// <summary>The last failure. It is cleared only when all the work is done, because each attempt can fail at its
-    /// last piece.</summary>
+    /// <summary>The last failure, or null. A successful piece of work does not clear it, because a later piece may fail
+    /// in every attempt. It is cleared when no work is left, or by <see cref="Reset"/>.</summary>
     public Exception? Failure { get; private set; }
 
     public int Failures { get; private set; }
@@ -43,8 +43,8 @@ internal sealed class MaintenanceStep(string task, Func<bool> tryWork, Func<long
             Failure = failure;
             Failures++;
             _failedAt = getNow();
-            // Do not back off if another program has locked the database. That is found before any work is done, so
-            // frequent attempts cost nothing.
+            // If another program has locked the database, keep the delay at its minimum. The lock is found before any
+            // work is done, so frequent attempts cost nothing.
             _delay = failure is DatabaseException { IsBusy: true }
                 ? DelayMin : new Backoff(DelayMin, DelayMax).Delay(Failures);
             CleanUp?.Invoke();

@@ -4,8 +4,9 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Store;
 
-/// <summary>Consecutive parts of a tenant, whose errors are read together. Lines are joined into entries oldest first,
-/// but a query may need the newest first, so it proceeds run by run.</summary>
+/// <summary>Consecutive parts of a tenant, whose errors are read together. Lines must be read oldest first to join them
+/// into multi-line entries, but a query may need the newest errors first. Such a query takes the runs from newest to
+/// oldest, and reads each run oldest first.</summary>
 internal sealed class PartRun
 {
     private const int PartsTypical = 16;

@@ -4,7 +4,8 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>The streams that one query selects, and its access to their parts. Not thread-safe.</summary>
+/// <summary>Decides which streams one query selects, and reads the parts of the store that have their lines. Not
+/// thread-safe.</summary>
 internal sealed class PartSelection : IDisposable
 {
     /// <summary>The limit on streams for which the filter's decision is cached, about 0.5 MB.</summary>
@@ -37,8 +38,9 @@ internal sealed class PartSelection : IDisposable
     /// <summary>The parts that overlap the period, in their order of arrival.</summary>
     public List<StorePart> Parts { get; }
 
-    /// <summary>The selected streams, covering at least the parts of the last <see cref="Enter"/>. Those parts' labels
-    /// are read only if the store has too many streams to know them all.</summary>
+    /// <summary>The streams that the query selects, at least those in the parts that were last passed to
+    /// <see cref="Enter"/>. They normally come from the store's in-memory list of streams. If that list is incomplete
+    /// because there are too many streams, they are read from the labels of those parts.</summary>
     public SelectedStreams Streams => _ofEntered ??= SelectStreams();
 
     private KnownStreams Known => field ??= _store.Catalog.ListStreams();
@@ -51,10 +53,10 @@ internal sealed class PartSelection : IDisposable
     public static LineOrigin GetOrigin(StorePart part) =>
         new(part.Tenant == StoreRoutes.DefaultTenant ? "" : part.Tenant, part.FirstPush);
 
-    /// <summary>Splits off the newest eighth of a part's time range. Lines are stored oldest first, so a search for the
-    /// newest would briefly keep each one. It reads this end first instead, and then rejects most other lines by their
-    /// time.</summary>
-    /// <returns>The time at which the newest slice begins.</returns>
+    /// <summary>Finds where the newest eighth of a part's time range begins, within the period. Lines are stored oldest
+    /// first, so a search for the newest lines would add each line to its result, only to replace it with a later one.
+    /// By reading the newest eighth first, the search can reject most other lines by their timestamp.</summary>
+    /// <returns>The time at which the newest eighth begins.</returns>
     public static long SplitNewest(StorePart part, long from, long to)
     {
         const int Slices = 8;

@@ -17,8 +17,9 @@ internal sealed class StdinSource(
     /// <summary>Longer lines are split.</summary>
     private const int LineBytesMax = LogBatch.ArenaDefault;
 
-    /// <summary>The interval between checks for delivery. The first check waits too, because lanes see lines shortly
-    /// after they are stored.</summary>
+    /// <summary>The interval at which the source checks whether all lines are delivered, once the input has ended. The
+    /// source also waits before the first check, because stored lines appear in a lane's backlog only after a short
+    /// delay.</summary>
     private static readonly TimeSpan DeliveryPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly SourceKey _key = new(host.Id, "stdin");
@@ -56,7 +57,8 @@ internal sealed class StdinSource(
         }
         finally
         {
-            // A pipe cannot be read again, so a stop or a failure ends the input too.
+            // Also after a stop or a failure, send the incomplete last line and the lines that stages hold. A pipe
+            // cannot be read again, so they would otherwise be lost.
             await SendAsync(inlet, isOver: true, handOver.Token);
             await inlet.ReleaseAsync(ending: true, handOver.Token);
         }

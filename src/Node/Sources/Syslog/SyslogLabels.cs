@@ -12,7 +12,8 @@ namespace Weir.Node.Sources.Syslog;
 /// <remarks>The rules run once for each combination of those fields' values. Not thread-safe.</remarks>
 internal sealed class SyslogLabels
 {
-    /// <summary>Maximum number of cached combinations per connection. The cache is cleared when it is full.</summary>
+    /// <summary>Maximum number of cached combinations of field values, for each TCP connection or UDP listener. The
+    /// cache is cleared when it is full.</summary>
     public const int CombinationsMax = 1000;
 
     public const string PeerHostname = "__syslog_connection_hostname";

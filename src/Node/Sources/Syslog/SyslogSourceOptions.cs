@@ -81,7 +81,8 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     [Wait]
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(120);
 
-    /// <summary>Whether structured data becomes labels <c>__syslog_message_sd_id_name</c>.</summary>
+    /// <summary>Whether each structured data parameter is available to the relabeling rules, as the label
+    /// <c>__syslog_message_sd_ID_NAME</c>.</summary>
     [Argument("label_structured_data")]
     public bool LabelStructuredData { get; init; }
 
@@ -89,17 +90,19 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Maximum message length in bytes. The rest of a longer message becomes a separate line. 0 means
-    /// 8,192.</summary>
+    /// <summary>Maximum message length in bytes. A longer message is split into several lines of at most this length. 0
+    /// means 8,192.</summary>
     [Range(Min = "0", Max = "16777216"), Clamped]
     [Argument("max_message_length")]
     public int MessageBytesMax { get; init; } = 8192;
 
-    /// <summary>Has no effect: times without a year always get the nearest one.</summary>
+    /// <summary>Has no effect: a timestamp without a year always gets the year that puts it nearest to the current
+    /// time.</summary>
     [Argument("rfc3164_default_to_current_year")]
     public bool DefaultToCurrentYear { get; init; }
 
-    /// <summary>Whether messages without text become empty lines. Otherwise they are dropped.</summary>
+    /// <summary>Whether messages without text become empty lines. Otherwise they are dropped. Applies only to the
+    /// format <c>rfc5424</c>.</summary>
     [Argument("rfc5424_allow_empty_msg")]
     public bool AllowEmptyMessage { get; init; }
 
@@ -120,7 +123,8 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
 
-    /// <summary>Whether a line is the whole message, not only its text.</summary>
+    /// <summary>Whether a line is the whole message with its header, not only its text. Applies only to the format
+    /// <c>rfc5424</c>.</summary>
     [Argument("use_rfc5424_message")]
     public bool UseWholeMessage { get; init; }
 

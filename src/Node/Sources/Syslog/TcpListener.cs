@@ -37,7 +37,8 @@ internal sealed class TcpListener(
     // pause delays ACKs, so lines wait in the sender's kernel, which discards them at a reset.
     private volatile bool _hasResettingSender;
 
-    /// <summary>Runs until the lease ends; all connections have ended then.</summary>
+    /// <summary>Runs until the listener is stopped, or another listener takes over its port. All connections have ended
+    /// when the task completes.</summary>
     /// <exception cref="SocketException">The socket can no longer accept connections.</exception>
     /// <exception cref="ComponentException">The certificate cannot be used.</exception>
     public async Task RunAsync()

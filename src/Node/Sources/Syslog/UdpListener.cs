@@ -20,7 +20,7 @@ internal sealed class UdpListener(
     private readonly SocketDrops _drops = socket.Drops;
     private bool _arePeersNamed; // whether the host names of the cached senders were looked up
 
-    /// <summary>Runs until the lease ends.</summary>
+    /// <summary>Runs until the listener is stopped, or another listener takes over its port.</summary>
     /// <exception cref="SocketException">The socket cannot be read.</exception>
     public Task RunAsync()
     {

@@ -104,7 +104,8 @@ internal static class BlockDecoder
         request.Advance(at + metadata.Length);
     }
 
-    /// <summary>The offsets of a stream's next line in the four columns.</summary>
+    /// <summary>The offsets of a stream's next line in the block's four columns: timestamps, lengths, metadata and
+    /// texts.</summary>
     private sealed record Cursor(Range Labels, bool IsWanted)
     {
         public int Times { get; set; }

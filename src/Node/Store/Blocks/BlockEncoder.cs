@@ -6,9 +6,10 @@ namespace Weir.Node.Store.Blocks;
 
 /// <summary>Encodes the lines of pushes as a block, grouped by stream and stored in columns. It can be reused. Not
 /// thread-safe.</summary>
-/// <remarks>Query results order lines with the same timestamp by their arrival, even across streams. To preserve that,
-/// a block lists its lines in rounds, each of which visits the streams in order. A new round begins only where such a
-/// tie requires it.</remarks>
+/// <remarks>Query results order lines with the same timestamp by their arrival, even across streams, and grouping by
+/// stream alone would lose that order. A block therefore lists its lines in rounds, each of which visits the streams in
+/// order. For example, if a line of stream 2 arrived before a line of stream 1 with the same timestamp, the line of
+/// stream 1 goes into the next round. Without such ties, there is only one round.</remarks>
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal sealed class BlockEncoder
 {

@@ -23,8 +23,9 @@ internal enum LinePlace : byte
 /// <summary>Finds the lines of a block whose entries depend on other blocks. Not thread-safe.</summary>
 internal sealed class EntryEdges(LabelSets labelSets)
 {
-    /// <summary>After this many entries, the lines of an earlier block are assumed not to matter. That is needed for
-    /// logs without headers, where no line is certain to begin an entry.</summary>
+    /// <summary>Once this many multi-line entries of a source have been seen in a block, the boundaries of the
+    /// following entries are assumed not to depend on an earlier block. That is needed for logs without headers, where
+    /// no line is certain to begin an entry.</summary>
     private const int EntriesMin = 8;
 
     private readonly StreamCache<KnownStream> _streams =
@@ -74,8 +75,8 @@ internal sealed class EntryEdges(LabelSets labelSets)
             reader.Read(lines[i].Time, null, [], request[lines[i].Text]);
             if (!reader.Continues) entries++;
             if (entries <= EntriesMin || reader.Continues) continue;
-            // Do not accept a start at or after an indented line. Without the beginning of its stack trace, each frame
-            // can look like an entry.
+            // Do not treat this line as the first certain start of an entry if it or the previous line is indented. If
+            // a stack trace began in an earlier block, each of its frames can look like an entry.
             if (!IsIndented(request[lines[i].Text]) && !IsIndented(request[lines[i - 1].Text])) return i;
             if (i > EntryJoiner.LinesMax) return i;
         }

@@ -7,8 +7,9 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Indexing;
 
-/// <summary>Writes the errors and warnings of a block: the times of each kind, and the lines at the block's edges,
-/// which a query joins with those of the neighbouring blocks. Not thread-safe.</summary>
+/// <summary>Writes the section of a block's summary that describes its errors and warnings. It has the timestamps of
+/// each kind of error. It also has a copy of the lines whose multi-line entries may cross the block's edges, which a
+/// query joins with the lines of the neighbouring blocks. Not thread-safe.</summary>
 /// <seealso href="docs/formats/store-blocks.md"/>
 internal sealed class ErrorSummary
 {

@@ -56,7 +56,8 @@ internal sealed class KindTable
         identity.WriteNumber(error.Identity.HasTrace ? 1 : 0);
         identity.WriteBytes(PodLabels.GetPod(error.Metadata));
         identity.WriteNumber((long)error.GetFormerKind());
-        identity.WriteNumber(writtenAt > 0 ? 1 : 0); // old lines of files are totalled separately from current ones
+        // Keeps the totals of lines that were already old when read from a file separate from those of current lines.
+        identity.WriteNumber(writtenAt > 0 ? 1 : 0);
         using var kind = new PooledBytes();
         kind.WriteBytes(identity.Span);
         kind.WriteText(error.GetTitle());

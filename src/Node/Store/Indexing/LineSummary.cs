@@ -97,8 +97,9 @@ internal sealed class LineSummary(LabelSets labelSets)
         }
     }
 
-    /// <summary>Returns the time slot of a line. The first instant of a minute has its own slot, because a histogram
-    /// counts it with the time after it, and LogQL with the time before it.</summary>
+    /// <summary>Returns the time slot under which a line is counted. Each minute has two slots: its first nanosecond,
+    /// and the rest. A line exactly on the minute needs its own slot, because a histogram counts it in the minute that
+    /// begins, and LogQL in the minute that ends.</summary>
     private static long GetSlot(long time) => time < 0 ? -1 : time / Minute * 2 + (time % Minute == 0 ? 0 : 1);
 
     private static void AddWords(WordFilter words, ReadOnlySpan<byte> line)

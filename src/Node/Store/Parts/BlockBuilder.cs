@@ -18,8 +18,9 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
     /// words, levels, entries or titles.</summary>
     private const int RulesVersion = 2;
 
-    // The sizes of a summary's sections, as shares of the compressed lines. If nearly every line is an error of its own
-    // kind, a summary of the errors saves nothing, and queries read the lines instead.
+    // Limits on the sizes of a summary's sections, as shares of the block's compressed lines. The errors section may be
+    // larger by ErrorBytesAllowed. If nearly every line is a different kind of error, that section exceeds its limit
+    // and would save nothing, so it is left empty and queries read the lines instead.
     private const double ShareMin = 0.03;
     private const double WordsShareMax = 0.25;
     private const double ErrorsShareMax = 1.5;

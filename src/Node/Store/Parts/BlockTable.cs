@@ -27,7 +27,7 @@ internal sealed class BlockTable(SqliteDatabase database)
     public static string SelectSections(StoreBlock block) =>
         $"id >= {block.Id * SectionsMax} AND id < {(block.Id + 1) * SectionsMax}";
 
-    /// <returns>All blocks in their order of arrival, without their streams.</returns>
+    /// <returns>All blocks in their order of arrival. Their sections are not loaded.</returns>
     public IEnumerable<StoreBlock> List() =>
         ListFrom(0).OrderBy(block => block.FirstPush).ThenBy(block => block.LastPush);
 

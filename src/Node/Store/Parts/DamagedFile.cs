@@ -63,8 +63,9 @@ internal sealed class DamagedFile(string storePath)
         File.SetLastWriteTimeUtc(Path, UnixNanoseconds.ToTime(now).UtcDateTime);
     }
 
-    /// <summary>Moves the write-ahead log to its damaged file. This also completes a move after a crash, or after a
-    /// user has renamed the file.</summary>
+    /// <summary>If <c>store.db</c> has been renamed to the damaged file's name, renames its write-ahead log to match.
+    /// This also finishes the job after a crash between the two renames, or after a user has renamed only the database
+    /// file.</summary>
     public void CompleteMove()
     {
         if (File.Exists(storePath) || !File.Exists(Path)) return;

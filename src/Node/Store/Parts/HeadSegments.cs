@@ -1,7 +1,8 @@
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Divides the pushes of each tenant into segments. Segments are sealed by pushes, not by a timer, so an idle
-/// store does no work. Not thread-safe.</summary>
+/// <summary>Divides the pushes of each tenant into segments, each of which is later merged into one block. A segment is
+/// sealed, or closed to further pushes, when a push finds it full or too old. There is no timer, so an idle store does
+/// no work. Not thread-safe.</summary>
 /// <param name="opened">Called with each new segment.</param>
 internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opened)
 {

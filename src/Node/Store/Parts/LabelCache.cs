@@ -32,8 +32,8 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
     private long _rejectedBytes;
     private bool _hasOverflowed;
 
-    /// <summary>Called after each parsed block once the cache has been full, by one thread at a time. That includes the
-    /// blocks that fill it again.</summary>
+    /// <summary>Called each time a block's labels have been parsed, if the cache has ever overflowed, even if it has
+    /// been cleared since. Called by one thread at a time.</summary>
     public Action? Overflowed { get; set; }
 
     /// <param name="text">The text of the labels. Malformed labels are treated as an empty set.</param>

@@ -8,10 +8,11 @@ namespace Weir.Node.Store.Parts;
 /// <param name="CanShrink">See <see cref="StoreFile.CanShrink"/>.</param>
 internal readonly record struct StoreSpace(long UsedBytes, long FreeBytes, long Excess, bool CanShrink);
 
-/// <summary>The parts of the store, in memory and in its file. Thread-safe, but only one thread at a time may replace
-/// parts.</summary>
-/// <remarks>Pushes need its lock, so a method reads or writes at most one part, and never decodes. Memory changes only
-/// after a transaction has been committed.</remarks>
+/// <summary>Keeps the list of the store's parts (blocks, and segments of recent pushes) in memory and in the store's
+/// file. Thread-safe, but only one thread at a time may replace parts.</summary>
+/// <remarks>Pushes need the catalog's lock, so it must be held briefly. Most methods therefore read or write only one
+/// part, and lines are never decoded under the lock. The list in memory changes only after a transaction has been
+/// committed.</remarks>
 internal sealed class PartCatalog : IDisposable
 {
     private readonly Lock _gate = new();
@@ -118,7 +119,8 @@ internal sealed class PartCatalog : IDisposable
         lock (_gate)
         {
             if (_file is not { } file) return new StoreSpace(0, 0, -Limits.UsedBytesMax, CanShrink: true);
-            // Until a file is converted, the limit counts only its content, so that the conversion evicts nothing.
+            // A file of an old release cannot shrink until it is converted. Until then, compare only the size of its
+            // parts with the limit, not the pages in use, so that the conversion evicts no lines.
             var excess = file.CanShrink ? file.UsedBytes - Limits.UsedBytesMax : Bytes - Limits.BytesMax;
             return new StoreSpace(file.UsedBytes, file.FreeBytes, excess, file.CanShrink);
         }

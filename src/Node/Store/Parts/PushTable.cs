@@ -61,9 +61,11 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         while (row.Step()) yield return new(row.Long(0), row.Text(1), row.Long(2), row.Long(3), row.Int(4), row.Int(5));
     }
 
-    /// <summary>Infers until when lines were evicted, which releases up to 0.9.0 did not record. A reserve or a full
-    /// head indicates an eviction.</summary>
-    /// <param name="headShare">The head's share of the size limit; 0 if the store has blocks.</param>
+    /// <summary>Infers the time up to which lines were evicted, which releases up to 0.9.0 did not record. Lines are
+    /// assumed to have been evicted if the table of pushes is nearly at the size limit, or has reserved pushes, which
+    /// only an eviction creates.</summary>
+    /// <param name="headShare">The size of the stored pushes as a share of the size limit; 0 if the store has
+    /// blocks.</param>
     /// <returns>0 if there is no sign of an eviction.</returns>
     public long InferEvictedUntil(double headShare)
     {

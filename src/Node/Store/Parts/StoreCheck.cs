@@ -21,8 +21,9 @@ internal static class StoreCheck
     // OR IGNORE spares SQLite a statement journal, which it would write to a temporary file.
     private const string UpdateBalance = "UPDATE OR IGNORE marks SET value = value";
 
-    /// <summary>The SQL expression for the balance, a checksum over the rows of blocks and the number of pushes. A new
-    /// push leaves it unchanged, so it adds no cost to pushes.</summary>
+    /// <summary>The SQL expression for the balance, a checksum that reveals missing rows: the sum of a hash of each
+    /// block's row, plus the number of pushes, minus the id of the last push. A new push raises both the number and the
+    /// id by one, so pushes do not have to update the stored balance.</summary>
     private static string Balance =>
         $"""
         (SELECT ifnull(sum({HashBlock("blocks")}), 0) FROM blocks)
@@ -86,8 +87,9 @@ internal static class StoreCheck
     public static bool IsBalanced(SqliteDatabase database) =>
         database.Number($"SELECT value = {Balance} FROM marks WHERE name = 'balance'") == 1;
 
-    /// <summary>Initializes the balance, a checksum over the rows of blocks and the number of pushes. Triggers maintain
-    /// it, so it stays correct after a rollback. The caller opens a transaction.</summary>
+    /// <summary>Initializes the balance, a checksum over the rows of blocks and the number of pushes. Triggers in the
+    /// database maintain it, so it stays correct even if an older release writes to the file. The caller opens a
+    /// transaction.</summary>
     public static void Install(SqliteDatabase database)
     {
         if (IsInstalled(database)) return;

@@ -67,7 +67,8 @@ internal sealed class StoreFile : IDisposable
 
     public bool IsNew { get; }
 
-    /// <summary>False for a file of a release up to 0.9.0. SQLite can change that only by copying the file.</summary>
+    /// <summary>Whether the file can return free pages to the file system, which needs SQLite's <c>auto_vacuum</c>.
+    /// False for a file of a release up to 0.9.0. That setting can be turned on only by copying the file.</summary>
     public bool CanShrink { get; }
 
     /// <summary>Whether damage prevents an essential change, so that the file has to be replaced.</summary>

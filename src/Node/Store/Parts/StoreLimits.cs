@@ -21,8 +21,9 @@ internal sealed record StoreLimits(long BytesMax)
     /// in memory, so larger pushes stay unmerged.</summary>
     public const int MergedBytesMax = 16 << 20;
 
-    /// <summary>The free space that converting or recovering a file must leave, except on a small disk. With less,
-    /// <c>--store.copy</c> would soon skip lines.</summary>
+    /// <summary>The free disk space that converting or recovering a file must leave. With less, <c>--store.copy</c>
+    /// would soon skip lines. If no more than <see cref="SmallDiskBytes"/> is free to begin with, it is enough to leave
+    /// as much as the copy itself needs.</summary>
     private const long DiskFreeMin = 272L << 20;
 
     private const long SmallDiskBytes = 256L << 20;
@@ -31,9 +32,10 @@ internal sealed record StoreLimits(long BytesMax)
     /// much at once.</summary>
     public long BlockBytes { get; init; } = Math.Min(BytesMax / 32, 2 << 20);
 
-    /// <summary>The memory budget for streams and blocks, in streams of about 1 KiB. It limits the
-    /// <see cref="StreamDirectory"/>, the streams of the reserve, their weights and the <see cref="LabelCache"/>. Loki
-    /// allows a tenant 5,000 active streams by default.</summary>
+    /// <summary>Limits the memory that is used for streams, as a number of streams of about 1 KiB each. The limits of
+    /// the <see cref="StreamDirectory"/>, the <see cref="LabelCache"/>, the <see cref="StreamWeights"/> and the number
+    /// of streams in the <see cref="StoreReserve"/> follow from it. For comparison, Loki allows a tenant 5,000 active
+    /// streams by default.</summary>
     public int StreamsMax { get; init; } = 10_000;
 
     public long LabelCacheBytes => StreamsMax * 1024L;
@@ -42,7 +44,8 @@ internal sealed record StoreLimits(long BytesMax)
     /// reserved disk space.</summary>
     public long UsedBytesMax => BytesMax - Math.Min(BytesMax / 8, 16 << 20);
 
-    /// <summary>The free pages that the file keeps, and how far it may exceed its budget before pushes wait.</summary>
+    /// <summary>A tolerance with two uses. The file is shrunk only if its free pages exceed this size. And a push has
+    /// to free space itself only if the store exceeds its budget by more than this.</summary>
     public long SlackBytes => Math.Clamp(BytesMax / 32, 16 << 10, 2 << 20);
 
     /// <summary>The limit on space held by damaged parts that SQLite cannot delete. Beyond it, eviction would empty the

@@ -29,8 +29,9 @@ internal sealed record StreamRow(string Tenant, LabelSet Labels)
     public override int GetHashCode() => (int)Key;
 }
 
-/// <summary>Consecutive pushes of one tenant: the unit in which the store is read, merged and evicted. Only
-/// <see cref="PartCatalog"/> changes a part, under its lock.</summary>
+/// <summary>Consecutive pushes of one tenant: the unit in which the store is read, merged and evicted. A part is either
+/// a <see cref="HeadSegment"/> or a <see cref="StoreBlock"/>. Once a part is in the <see cref="PartCatalog"/>, only the
+/// catalog changes it, under its lock.</summary>
 internal abstract class StorePart
 {
     public required string Tenant { get; init; }
@@ -51,8 +52,8 @@ internal abstract class StorePart
     /// <summary>The size of its lines as a <c>PushRequest</c>.</summary>
     public long Unpacked { get; set; }
 
-    /// <summary>Whether the part is in the reserve: it has only the lines of small services, because the others were
-    /// evicted.</summary>
+    /// <summary>Whether the part is in the reserve, where the lines of small services and streams are kept longer, so
+    /// that a log storm does not erase their history. The part's other lines, if any, have been evicted.</summary>
     public bool IsReserved { get; set; }
 
     /// <summary>Some or all of its lines were found to be damaged.</summary>
@@ -99,8 +100,8 @@ internal sealed class StoreBlock : StorePart
 {
     public long Id { get; set; }
 
-    /// <summary>A number that the <see cref="StreamDirectory"/> assigns, which grows with each block that it
-    /// counts.</summary>
+    /// <summary>The order in which the <see cref="StreamDirectory"/> added the block to its statistics. A block that
+    /// was added later has a higher number.</summary>
     public long Sequence { get; set; }
 
     /// <summary>False if the summary is damaged, or has another version.</summary>

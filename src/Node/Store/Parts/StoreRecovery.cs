@@ -154,8 +154,8 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         }
     }
 
-    /// <summary>Records a loss if the store does not know the damaged file beside it. Such a store is a restored
-    /// backup, which never received that file's lines.</summary>
+    /// <summary>Records a loss if a damaged file lies beside the store, but the store was not created to replace that
+    /// file. Such a store is a restored backup, which never received the damaged file's lines.</summary>
     private StoreLoss AccountForDamagedFile(StoreLoss loss, long lastPush)
     {
         var damaged = _damaged.Measure();
@@ -179,8 +179,9 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         return loss;
     }
 
-    /// <summary>Whether the ids show that the store was created after the damaged file's last push. If the store is a
-    /// backup, the damaged file has continued its ids instead.</summary>
+    /// <summary>Whether the push ids show that the store was created to replace the damaged file. A replacement starts
+    /// its ids at its creation time in milliseconds, above all ids of the damaged file. If the store is instead a
+    /// restored backup of that file, the damaged file has the higher ids.</summary>
     private bool IsSuccessor(StoreLoss loss, long lastPush)
     {
         var firstId = loss.ReplacedAt / UnixNanoseconds.PerMillisecond;
@@ -202,8 +203,9 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         return loss;
     }
 
-    /// <summary>Creates the loss record for a new file, whose pushes need higher ids than the recovered ones. The last
-    /// id may be unreadable, but no store has had as many pushes as there have been milliseconds since 1970.</summary>
+    /// <summary>Creates the loss record for a new file, whose pushes need higher ids than the recovered ones. The
+    /// damaged file's last id may be unreadable, so the new ids start no lower than the current Unix time in
+    /// milliseconds. No store has had that many pushes.</summary>
     private StoreLoss CreateLoss()
     {
         var now = getNow();

@@ -13,7 +13,8 @@ internal sealed record KnownStream(StreamRow Row, long FirstCounted)
     /// <summary>An upper bound for the timestamps of the stream's lines.</summary>
     public long Newest { get; set; } = long.MinValue;
 
-    /// <summary>The latest time at which the stream's lines begin in any block.</summary>
+    /// <summary>The timestamp of the stream's oldest line in a block, for the block in which that timestamp is
+    /// latest.</summary>
     public long LatestStart { get; set; } = long.MinValue;
 
     /// <summary>Null if the stream has no lines in the reserve.</summary>
@@ -50,9 +51,12 @@ internal sealed record KnownStreams(
     public bool IsCompleteFrom(long time) => MissingUntil == long.MinValue || MissingUntil < time;
 }
 
-/// <summary>Tracks the streams of the blocks, up to a limit. Beyond it, the streams that ended first are forgotten, but
-/// those of the reserve are kept, and the newest of each service is preferred. Not thread-safe.</summary>
-/// <param name="streamsMax">The limit on streams, not counting those of the reserve, which eviction limits.</param>
+/// <summary>Keeps an in-memory list of the streams in the store's blocks, up to a limit. Beyond the limit, it forgets
+/// the streams that have been idle longest, but keeps the most recent stream of each service in preference to others.
+/// Streams with lines in the reserve (see <see cref="StorePart.IsReserved"/>) are never forgotten for lack of room. Not
+/// thread-safe.</summary>
+/// <param name="streamsMax">The limit on streams. Streams with lines in the reserve do not count, because eviction
+/// limits their number.</param>
 internal sealed class StreamDirectory(int streamsMax)
 {
     private readonly Dictionary<StreamRow, KnownStream> _streams = [];
