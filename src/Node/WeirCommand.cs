@@ -19,9 +19,9 @@ namespace Weir.Node;
 /// <remarks><c>run</c> is the node itself: <see cref="NodeProcess"/> shows what it does.</remarks>
 internal static class WeirCommand
 {
-    /// <summary>Creates the root command, with only <c>health</c> if that is the whole command line. A container runs
-    /// it every ten seconds, and in the quick image the JIT would otherwise compile all other commands each
-    /// time.</summary>
+    /// <summary>Creates the root command. If the whole command line is <c>health</c>, only that subcommand is added. A
+    /// container's health check runs it every ten seconds, and in the image that is built without ahead-of-time
+    /// compilation, the JIT would otherwise compile the setup of all other commands each time.</summary>
     public static RootCommand CreateFor(IReadOnlyList<string> arguments) =>
         arguments is ["health"] ? [HealthCommand.Create()] : Create();
 

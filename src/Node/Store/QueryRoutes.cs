@@ -71,7 +71,7 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
 
     private Task AnswerLinesAsync(HttpContext context, LogQuery query, QueryRequest request, bool isRange)
     {
-        // An instant query returns the newest lines, however far back they are.
+        // An instant query has no start time, so it selects from all lines up to its time, however old they are.
         var (from, to) = isRange ? (request.From, request.To) : (0, QueryRequest.Behind(request.To));
         var selection = new LineSelection(request.IsForward, request.Limit);
         var entries = Prepare(new EntryQuery(query, from, to), context, request);

@@ -17,8 +17,8 @@ internal sealed class ShortHistory
     public void NoteEviction(StoredService service, long newest, StoredService heaviest, long now)
     {
         if (newest <= now - Hour) return;
-        // A service that loses lines because of another is more important to report than the heaviest service losing
-        // its own.
+        // If the last recorded eviction hit a service other than the heaviest one and is still recent, keep that
+        // record. It is more important to report than the heaviest service losing its own lines.
         var last = _last;
         if (last is { IsOwn: false } && last.Until > now - Hour && service == heaviest) return;
         _last = new Eviction(service, heaviest, Math.Min(newest, now));

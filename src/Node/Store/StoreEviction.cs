@@ -47,7 +47,8 @@ internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHisto
         var heavy = catalog.ReadLabels(oldest).Streams
             .Where(stream => (IsWeighed(oldest) || Weights.Has(stream)) && Weights.IsHeavy(stream)).ToHashSet();
         if (heavy.Count == 0 && oldest is StoreBlock { IsUnreadable: false } block) catalog.MoveToReserve(block);
-        // A stream that has become heavy loses its reserved lines first, so that its history has no gap.
+        // If the reserve has older lines of these heavy streams, from when they were small, evict those first.
+        // Otherwise the streams' history would have a gap.
         else Evict(reserve.FindOldest(heavy) ?? oldest, heavy.Contains, getRewriter(), now);
         return true;
     }

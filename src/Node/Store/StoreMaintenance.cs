@@ -10,9 +10,9 @@ namespace Weir.Node.Store;
 /// <remarks>A push takes this lock only if the store is over its limit or damaged, or the disk is full.</remarks>
 internal sealed class StoreMaintenance : IDisposable
 {
-    /// <summary>The limit on steps that a push takes for each block of its own size, after which the store briefly
-    /// exceeds its limit. Moving lines to the reserve frees nothing, so one push could otherwise have to fill the whole
-    /// reserve.</summary>
+    /// <summary>How many maintenance steps a push may run to free space, for each block's worth of data that it adds.
+    /// After that, the store briefly exceeds its size limit. A step that moves lines to the <see cref="StoreReserve"/>
+    /// frees nothing, so without this limit one push could have to wait until the whole reserve is filled.</summary>
     private const int StepsPerBlock = 32;
 
     private const int StepsPerPushMin = 2;
@@ -80,7 +80,8 @@ internal sealed class StoreMaintenance : IDisposable
     /// fault.</summary>
     public Fault? Note => _note;
 
-    /// <summary>Whether a later run can have work without a request.</summary>
+    /// <summary>Whether maintenance must run again after some time even if nothing requests it, because there is a
+    /// <see cref="Note"/> or a damaged file.</summary>
     public bool IsWaiting => _note is not null || _recovery.HasDamagedFile;
 
     /// <summary>Opens the file unless it is open and can be written. A failure becomes the <see cref="Note"/>.
@@ -177,8 +178,8 @@ internal sealed class StoreMaintenance : IDisposable
     {
         var parts = _catalog.List();
         Volatile.Write(ref _expiredBefore, before);
-        // Expire only the parts that exist now. Old lines that arrive later wait for the next call, or each of their
-        // pushes would become a block.
+        // Expire only the parts that exist now. Old lines that arrive later are left for the next call. Otherwise,
+        // expiry would close the open segment after each such push, and every push would become a separate block.
         var lastPart = parts.Count == 0 ? 0 : parts[^1].FirstPush;
         Volatile.Write(ref _expiringPush, Math.Max(lastPart, _expiringPush));
         if (parts.Exists(part => part.Oldest < before)) _catalog.RequestWork();

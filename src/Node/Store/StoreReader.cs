@@ -48,8 +48,8 @@ internal sealed record EntryQuery(LogQuery Lines, long From, long To)
     /// <summary>Whether each line gets its <c>detected_level</c>, which requires scanning the whole line.</summary>
     public bool DetectsLevel { get; init; }
 
-    /// <summary>Tells whether all lines between two times are counted alike, so that a summary's group can replace
-    /// them. Null if every line is needed.</summary>
+    /// <summary>Tells whether all lines between two times would be counted in the same steps of the result. If so, the
+    /// totals in a block's summary can be used instead of the lines. Null if every line is needed.</summary>
     public Func<long, long, bool>? CountsAlike { get; init; }
 
     /// <summary>The labels that the caller reads from <see cref="FoundEntry.Labels"/>; null for all.</summary>
@@ -98,8 +98,8 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     public StoreStatistics Measure(string tenant, StreamSelector selector, long from, long to, CancellationToken cancel)
     {
         var (pushes, last, bytes, entries) = (0L, 0L, 0L, 0L);
-        // Grafana requests this while a query is being typed, so streams outside the period count only if they are in
-        // memory.
+        // The count of streams also includes those without lines in the period, but only if the catalog has them in
+        // memory. Grafana sends this request while a query is being typed, so no block is read to find more.
         var streams = store.Catalog.ListStreams().Rows
             .Where(stream => stream.Tenant == tenant && selector.IsMatch(stream.Labels))
             .Select(stream => stream.Labels.Hash).ToHashSet();

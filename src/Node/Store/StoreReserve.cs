@@ -7,8 +7,8 @@ namespace Weir.Node.Store;
 /// <param name="parts">All parts of the store, in their order of arrival.</param>
 internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
 {
-    /// <summary>Small reserved blocks are joined up to an eighth of a block, because a log storm leaves only a few
-    /// lines of each block.</summary>
+    /// <summary>Small blocks of the reserve are joined while the result is at most an eighth of a full block. During a
+    /// log storm, eviction leaves only a few lines of each block.</summary>
     private const int JoinedPerBlock = 8;
 
     private readonly List<StorePart> _reserved = parts.FindAll(part => part.IsReserved);

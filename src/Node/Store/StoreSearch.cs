@@ -128,7 +128,8 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         return (streams, groups);
     }
 
-    /// <returns>False if the lines have to be read, because the edge of a bucket divides a group.</returns>
+    /// <returns>False if the lines have to be read: the part has no summary, or one of the summary's groups of lines
+    /// crosses the edge of a bucket or of the query's period.</returns>
     private static bool TryCount(StorePart part, LineQuery query, PartSelection selection, LineCounts counts)
     {
         if (FindGroups(part, query, selection) is not var (streams, groups)) return false;

@@ -3,7 +3,8 @@ namespace Weir.Node.Store;
 /// <summary>The store's disk usage, and the time span that it covers.</summary>
 /// <param name="DiskBytes">The size of all its files, including reserved disk space.</param>
 /// <param name="Bytes">The size of the compressed lines and their summaries.</param>
-/// <param name="Oldest">Where the stored lines begin; null while there are none.</param>
+/// <param name="Oldest">The time of the oldest line outside the <see cref="StoreReserve"/>, which keeps small services
+/// for longer; null if there is no such line.</param>
 /// <param name="BytesPerDay">The growth at the rate of the last day; null if the store has less than an hour of
 /// lines.</param>
 internal sealed record StoreUsage(

@@ -8,9 +8,9 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>Reads the errors of one query. The summary of a block has the entries within it, and the lines at its edges
-/// are joined with those of its neighbours. A block is decoded only for the text of its errors. Not thread-safe.
-/// </summary>
+/// <summary>Reads the errors of one query. A block's summary lists the errors that lie wholly within the block, and has
+/// the lines at the block's edges, which are joined with those of the neighbouring blocks. A part is decoded only if
+/// the text of its errors is needed, or if it has no usable summary. Not thread-safe.</summary>
 internal sealed class StoredErrors : IDisposable
 {
     /// <summary>The limit on totals that are accumulated before they are passed on.</summary>

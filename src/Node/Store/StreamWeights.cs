@@ -4,19 +4,22 @@ namespace Weir.Node.Store;
 
 /// <summary>Distinguishes the heavy streams that fill the store from the small ones, by their share of recent input.
 /// Not thread-safe.</summary>
-/// <param name="countMax">The limit on streams, and separately on services. Beyond it, those that ended first are
-/// forgotten.</param>
+/// <param name="countMax">The limit on streams, and separately on services. Beyond it, those that have been without
+/// input for the longest time are forgotten.</param>
 internal sealed class StreamWeights(long bytesMax, int countMax)
 {
-    /// <summary>A service is small below this fraction of the typical service, and so is a stream within a heavy
-    /// service. If all are equal, none is small, and eviction costs nothing extra.</summary>
+    /// <summary>A service is small if its weight is below this fraction of the typical service's weight. Within a heavy
+    /// service, a stream is compared with the typical stream in the same way. If all weights are equal, none is small,
+    /// so eviction can delete whole blocks without rewriting them.</summary>
     private const double SmallShare = 1.0 / 8;
 
-    /// <summary>How often streams are classified while the store turns over once.</summary>
+    /// <summary>How many times the streams are classified during one turnover, that is, while the store receives as
+    /// many bytes as it can hold.</summary>
     private const int Rounds = 64;
 
-    /// <summary>The half-life of a weight, in turnovers of the store. A log storm then outweighs any other service
-    /// before eviction reaches the last quarter of that service's history.</summary>
+    /// <summary>The half-life of a weight, in turnovers. In one turnover, the store receives as many bytes as it can
+    /// hold. With this value, a log storm outweighs any other service before eviction reaches the last quarter of that
+    /// service's history.</summary>
     private const double HalfLife = 0.25;
 
     private readonly Dictionary<ulong, Weight> _streams = [];

@@ -88,7 +88,9 @@ internal static class CommandLine
             : ForeignFlags.RemedyFor(of.Command.Name, option) ?? WithNearest(problem, option, VisibleNamesOf(of));
     }
 
-    /// <summary>Finds an option without its value. The parser takes the next option for that value.</summary>
+    /// <summary>Finds an option whose value is missing, or is not the number that it needs. If the value is missing,
+    /// the parser takes the next option as the value.</summary>
+    /// <returns>The error message, or null if there is no such option.</returns>
     private static string? FindMissingValue(ParseResult parsed)
     {
         var of = parsed.CommandResult;

@@ -5,7 +5,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Terminal;
 
-/// <summary>A filter, in one argument or in many. A word with one dash before it is a term, not an option.</summary>
+/// <summary>A log filter on the command line, in one argument or in several. A word with a single leading dash, such as
+/// <c>-health</c>, is a term that excludes lines, unless it is an option of the command, such as <c>-v</c>.</summary>
 internal sealed class FilterArgument : Argument<string[]>
 {
     private readonly Option<bool> _contains = new("--contains")
@@ -35,8 +36,8 @@ internal sealed class FilterArgument : Argument<string[]>
     /// <summary>The command searches stored lines, so the filter may name a kind of error.</summary>
     public bool AcceptsErrorKind { get; init; }
 
-    /// <summary>Hides exclusions such as <c>-n=5</c> and <c>-timezone</c> from the parser of options. The filter
-    /// ignores the leading space.</summary>
+    /// <summary>Puts a space before exclusion terms such as <c>-n=5</c> and <c>-timezone</c>, so that they are not
+    /// parsed as options. The filter ignores the leading space.</summary>
     public static string KeepAsTerm(string argument) =>
         argument is ['-', 'v' or 'i' or 'f' or 'n' or 'C', '=' or ':', ..]
         || argument.Split('=')[0] is "-contains" or "-timezone" ? $" {argument}" : argument;

@@ -37,7 +37,8 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>The size of the process's terminal.</summary>
     public static (int Width, int Height) TerminalSize => ChooseSize(Console.WindowWidth, Console.WindowHeight);
 
-    /// <summary>No line may exceed the width, as in a full-screen view. Otherwise the terminal wraps it.</summary>
+    /// <summary>If true, no line may exceed the width, as in a full-screen view. If false, a long command stays on one
+    /// line, and the terminal wraps it.</summary>
     public bool IsFixedWidth { get; init; }
 
     /// <summary>The options of the running command that suggested commands need too.</summary>

@@ -30,7 +30,8 @@ public sealed record SourcePosition(SourceKey Source, long Offset, string Contex
     internal IReadOnlyList<byte[]>? Held { get; init; }
 }
 
-/// <summary>Stores the lines that stages hold with the positions of their source.</summary>
+/// <summary>Stores the lines that stages still hold, such as an unfinished multiline entry, together with their
+/// source's position.</summary>
 internal interface IHeldLines
 {
     /// <summary>Reports that a checkpoint of the source was abandoned. May be called from any thread.</summary>
@@ -98,8 +99,9 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// timestamps.</summary>
     internal bool HasOldLines { get; set; }
 
-    /// <summary>The <see cref="Entry.Resume"/> value that corresponds to offset 0. It is positive if stages carried
-    /// lines over from the previous file, whose lines have lower values.</summary>
+    /// <summary>The <see cref="Entry.Resume"/> value that corresponds to offset 0 of the current file. It is positive
+    /// if stages still held lines of the previous file at a rotation, so that those lines have lower values than all
+    /// lines of this file.</summary>
     public long ResumeBase { get; set; }
 
     /// <summary>The checkpoint of the file before a rotation, while stages still hold lines of that file. Releasing,
@@ -199,8 +201,8 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <returns>This checkpoint.</returns>
     internal Checkpoint HoldBackRest(ReadOnlySpan<Entry> rest)
     {
-        // Start one unit before the batch's end offset, so that the first part is not taken for the whole batch, which
-        // the position's context describes.
+        // Move back by at least one unit from the batch's end offset. The position's Context describes the end of the
+        // whole batch, so with an unchanged offset, the first part would look like the whole batch.
         var resume = Math.Max(0, ResumeBase + position.Offset - 1);
         foreach (ref readonly var entry in rest) resume = Math.Min(resume, entry.Resume);
         return HeldBackTo(resume);

@@ -12,7 +12,8 @@ public readonly record struct Label(string Name, string Value);
 /// their content.</remarks>
 public sealed class LabelSet : IEquatable<LabelSet>
 {
-    /// <summary>Labels with this prefix are not sent. Relabelling, tenants and discovery use them.</summary>
+    /// <summary>Labels with this prefix are left out of <see cref="Stream"/>, so they are not sent to Loki.
+    /// Relabelling, tenants and discovery use them.</summary>
     public const string HiddenPrefix = "__";
 
     [ThreadStatic]

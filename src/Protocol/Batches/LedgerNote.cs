@@ -37,7 +37,8 @@ public static class LedgerOutcome
     /// <summary>The lines are in the spool.</summary>
     public const string Waiting = "waiting";
 
-    /// <summary>The endpoint permanently rejected the lines, and they are kept as dead letters.</summary>
+    /// <summary>The lines are kept as dead letters, because the endpoint permanently rejected them or their delivery
+    /// cannot be confirmed.</summary>
     public const string DeadLetter = "dead letter";
 
     /// <summary>The prefix of the outcome for lines that a rule dropped. The reason follows it.</summary>

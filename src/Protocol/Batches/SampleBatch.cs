@@ -52,8 +52,8 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     /// <inheritdoc/>
     public string Arrival { get; set; } = LedgerOutcome.Read;
 
-    /// <summary>The part of its scrape that this batch covers. Set only after startup, until <c>series_guard</c> has
-    /// seen every target of the node.</summary>
+    /// <summary>The part of its scrape that this batch covers. It is set only from the time a <c>series_guard</c> is
+    /// configured, as at startup, until every target of the node has been scraped once.</summary>
     internal ScrapePart? StartupPart { get; set; }
 
     internal ScrapeMark Scrape { get; set; }

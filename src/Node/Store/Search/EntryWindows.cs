@@ -32,8 +32,9 @@ internal struct EntryBoundaries
     }
 }
 
-/// <summary>The time ranges of one source that may hold the entries of some given lines. Each boundary between entries
-/// narrows them, in whichever order the blocks are read. Not thread-safe.</summary>
+/// <summary>Tracks a time range (window) around each of some given lines of one source. The rest of a line's multi-line
+/// entry can only lie in that window. Each boundary between entries that is found narrows the windows, in whichever
+/// order the blocks are read. Not thread-safe.</summary>
 internal sealed class EntryWindows
 {
     /// <summary>How far an entry may extend on each side of a line, ns.</summary>

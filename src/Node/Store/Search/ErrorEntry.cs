@@ -29,8 +29,8 @@ internal sealed class ErrorEntry
 
     public long Timestamp { get; private set; }
 
-    /// <summary>The summarized kind if the entry comes from a summary; otherwise null. Such an entry has no text, and
-    /// no metadata except its pod.</summary>
+    /// <summary>The kind of error, if the entry was loaded from a block's summary and not from its lines; otherwise
+    /// null. Such an entry has no text, and no metadata except its pod.</summary>
     public SummarizedKind? Summary { get; private set; }
 
     /// <summary>The number of entries that this object represents, from <see cref="First"/> to
@@ -91,7 +91,8 @@ internal sealed class ErrorEntry
 
     public ulong GetFormerKind() => Summary?.FormerKind ?? ErrorFingerprint.GetFormerKind(Text, Metadata);
 
-    /// <returns>The time written in the entry's text if it is an old line of a file; otherwise 0.</returns>
+    /// <returns>If the entry was read from a file long after it was written, the time in its text, in ns since the
+    /// epoch. Otherwise 0.</returns>
     public long FindWrittenAt()
     {
         if (Summary is not null) return _writtenAt;

@@ -18,8 +18,8 @@ namespace Weir.Node.Store.Search;
 internal sealed class ErrorScan(
     LineQuery query, LabelSets labelSets, Action<ErrorEntry> visit, CancellationToken cancel)
 {
-    /// <summary>The limit on sources with an open entry. Beyond it, all entries are ended, which splits a trace only if
-    /// it also spans two pushes.</summary>
+    /// <summary>The limit on sources whose current entry is tracked. If it is exceeded, all entries are ended before
+    /// the next push is read. That splits only the stack traces that continue in that push.</summary>
     private const int SourcesMax = 10_000;
 
     /// <summary>The limit on recurring streams whose labels are cached. Further ones are parsed each time, because
@@ -84,8 +84,8 @@ internal sealed class ErrorScan(
             var metadata = request[line.Metadata];
             var id = metadata.IsEmpty ? stream.Key : stream.Key + EntrySource.GetKey(metadata);
             if (source?.Id != id) source = Enter(id, touched, followsGap);
-            // A routine line is deferred: it matters only if a different kind of line follows, which may be its stack
-            // trace.
+            // Defer a line that begins like the source's routine lines, such as `2026-01-31 08:00:00 INFO`. It matters
+            // only if a different kind of line follows, which may be its stack trace.
             if (metadata.IsEmpty && stream.Level is null && source!.Headers.TryMatch(request[line.Text]))
             {
                 source.Deferred = line;
@@ -214,7 +214,8 @@ internal sealed class ErrorScan(
         if (!source.Reader.Continues)
         {
             End(source);
-            // A trace can still turn an entry below the level warn into an error.
+            // Also keep an unfinished entry whose level is below warn, because a stack trace that follows can still
+            // turn it into an error.
             var mayBeWanted = Wants(level) || (source.Reader.IsOpen && level < LineLevel.Warn);
             if (IsContext || !mayBeWanted || !stream.IsSelected || !query.Overlaps(line.Time, line.Time)) return;
             source.Held = stream;
@@ -269,8 +270,9 @@ internal sealed class ErrorScan(
     /// <param name="Stream">The stream's index among the streams that are read.</param>
     private readonly record struct Line(long Time, int Index, int Stream, Range Text, Range Metadata);
 
-    /// <summary>The lines that can form entries together: those of one key, further divided by metadata such as stdout
-    /// and stderr.</summary>
+    /// <summary>The state for a group of lines that can form entries together. They have the same tenant, the same
+    /// labels except for the level, and the same value of metadata that separates outputs, such as stdout and
+    /// stderr.</summary>
     private sealed class Source(ulong id)
     {
         // This is a field because the reader is a mutable struct.

@@ -36,8 +36,8 @@ internal sealed record LineQuery(LogFilter Filter, long From, long To, string? T
     /// <summary>If set, the search finds these neighbouring lines instead of the filter's matches.</summary>
     public Neighbours? Neighbours { get; init; }
 
-    /// <summary>Whether a line with the filter's words also matches by the level of its entry, so that
-    /// <c>level=error</c> can be combined with a word from a stack trace.</summary>
+    /// <summary>Whether a line that contains the filter's words also matches if only its multi-line entry has the
+    /// selected level. That allows <c>level=error</c> to be combined with a word from a stack trace.</summary>
     public bool UsesEntryLevels =>
         ReadsEntries && Filter.Levels != LogFilter.AllLevels && Filter.Texts.Any(text => text.AnyOf.Count > 0);
 
@@ -60,8 +60,8 @@ internal delegate bool LinePredicate(string tenant, LabelSet stream, long timest
 /// block reads all other blocks, and then throws <see cref="StoreDamageException"/>.</remarks>
 internal interface ILineStore
 {
-    /// <summary>The time of its oldest line outside of the reserve; <see cref="long.MaxValue"/> when it has none.
-    /// </summary>
+    /// <summary>The time of the store's oldest line; <see cref="long.MaxValue"/> if there is none. Lines in the
+    /// <see cref="StoreReserve"/>, which keeps small services for longer, are not considered.</summary>
     long Oldest { get; }
 
     /// <summary>Whether the store has no lines, and has lost none. It does not block.</summary>
@@ -75,10 +75,12 @@ internal interface ILineStore
     /// cutoff.</summary>
     bool HadLines(long from, long keptFrom) => true;
 
-    /// <summary>How far back the selected services reach; null if nothing of the query's period was evicted.</summary>
+    /// <summary>Returns how far back the store has lines of the services that the query selects. Null if no lines of
+    /// the query's period were evicted.</summary>
     StoreHistory? FindHistory(LineQuery query) => null;
 
-    /// <summary>Returns when the reserved lines of each stream begin, by the stream's hash.</summary>
+    /// <summary>For each stream with lines in the <see cref="StoreReserve"/>, which keeps small services for longer,
+    /// returns the time at which those lines begin. The key is the hash of the stream's labels.</summary>
     Dictionary<long, long> ListReserved(LineQuery query) => [];
 
     /// <summary>Adds the matching lines to the result. It reads the newest blocks first, or the oldest in a forward
@@ -90,8 +92,9 @@ internal interface ILineStore
     /// <exception cref="IOException">The disk failed.</exception>
     void Count(LineQuery query, LineCounts counts, CancellationToken cancel);
 
-    /// <summary>Passes on each line that matches, the newest blocks first. It leaves out the reserve, so that the
-    /// shares and rates of all services are about the same period.</summary>
+    /// <summary>Passes on each line that matches, the newest blocks first. It skips the <see cref="StoreReserve"/>,
+    /// which keeps small services for longer, so that the shares and rates of all services refer to the same
+    /// period.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel);
 

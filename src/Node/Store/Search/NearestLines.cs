@@ -57,8 +57,9 @@ internal sealed class NearestLines(int limit, bool isForward)
         if (isFull) _edge = _kept.Max!.Rank.Time;
     }
 
-    /// <summary>Ends the result at this time, because one source of lines has omitted those beyond it. Lines from other
-    /// sources would hide that gap.</summary>
+    /// <summary>Drops the lines beyond this time in the search's direction, and accepts no further ones. Call it if one
+    /// contributor, such as a node, has returned lines only up to this time. Lines from other contributors would
+    /// otherwise hide that gap.</summary>
     public void EndAt(long timestamp)
     {
         _edge = Math.Min(_edge, _sign * timestamp);

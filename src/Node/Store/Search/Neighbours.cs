@@ -58,7 +58,9 @@ internal sealed class Neighbours
         }
     }
 
-    /// <summary>Narrows the windows across blocks, and passes on the lines that remain in them.</summary>
+    /// <summary>Passes the buffered lines on to the result. It first looks for boundaries between entries in the lines
+    /// of all blocks together, and leaves out the lines that these boundaries separate from the requested
+    /// entries.</summary>
     public void Flush(NearestLines answer)
     {
         foreach (var (_, _, windows, held) in Sources)

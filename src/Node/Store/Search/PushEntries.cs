@@ -23,8 +23,9 @@ internal record struct PushLine(
     public Range FirstText { get; set; }
 }
 
-/// <summary>Finds the entries within one push at a time. It reads the push only when a line's level depends on the
-/// lines before it, so most searches never do. Not thread-safe.</summary>
+/// <summary>Groups the lines of one push at a time into multi-line entries. It parses the push only on demand, for
+/// example when a line's level depends on the lines before it, or when a caller asks for all lines. Not
+/// thread-safe.</summary>
 internal sealed class PushEntries(LabelSets labelSets)
 {
     private readonly List<PushLine> _lines = [];
@@ -52,8 +53,8 @@ internal sealed class PushEntries(LabelSets labelSets)
         if ((LineLevels.OfMetadata(reader.EntryContent) ?? ofStream) is { } stated) return stated;
         var line = reader.Line;
         var level = LineLevels.OfText(line);
-        // A trace line with a level of its own is either an error or indented. Checking that first avoids parsing the
-        // push for most lines.
+        // If a line of a stack trace seems to state a level, that level is error or above, or the line is indented.
+        // Checking that first avoids parsing the push for most lines.
         var mayContinue = level >= LineLevel.Error || (level != LineLevel.Unknown && line[0] <= (byte)' ');
         return mayContinue && !EntryJoiner.BeginsEntry(line) ? GetLine(request, index).Level : level;
     }

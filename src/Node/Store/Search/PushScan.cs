@@ -65,7 +65,8 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         else FindMatches(request, origin, lines, counts, query.From, query.To);
     }
 
-    /// <summary>Finds the lines from a time on, and then the earlier ones if they are still wanted.</summary>
+    /// <summary>Finds the matching lines at or after the time <paramref name="split"/> first. It searches the earlier
+    /// lines only if the result can still use them.</summary>
     public void FindNewest(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines lines, long split)
     {
         _entries.Reset();
@@ -104,8 +105,9 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         }
     }
 
-    /// <summary>Whether a line's entry may have a wanted level. A push may lack the message before a trace, if it was
-    /// sent earlier or in the stream of another level. The requester then decides.</summary>
+    /// <summary>Whether a line's multi-line entry may have a level that the filter selects. The message before a stack
+    /// trace may be missing from this push, if it was sent earlier or in the stream of another level. The result is
+    /// then true, and the requester, which joins the lines into entries, decides.</summary>
     private bool MayHaveWantedLevel(ReadOnlySpan<byte> request, int index, ReadOnlySpan<byte> text)
     {
         if (EntryReader.IsWholeEntry(text)) return false;

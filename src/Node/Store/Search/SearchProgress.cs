@@ -29,5 +29,6 @@ internal sealed class SearchProgress
         UnixNanoseconds.ToTime(nanoseconds).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 }
 
-/// <summary>Ends a query that has read everything except some damaged lines.</summary>
+/// <summary>Thrown at the end of a query if some lines could not be read because they are damaged. The query has read
+/// all other lines.</summary>
 internal sealed class StoreDamageException(string message) : IOException(message);

@@ -1,9 +1,10 @@
 namespace Weir.Node.Store.Search;
 
-/// <summary>How far back the reserved lines of a small service reach.</summary>
+/// <summary>How far back the store has the lines of a small service, which the <see cref="StoreReserve"/> keeps after
+/// other lines of that age were evicted.</summary>
 /// <param name="Tenant">The tenant; "" for none.</param>
-/// <param name="From">The time of the service's oldest reserved line, in ns since the epoch.</param>
-/// <param name="IsPartial">Some of the service's streams have no reserved lines.</param>
+/// <param name="From">The time of the service's oldest line in the reserve, in ns since the epoch.</param>
+/// <param name="IsPartial">Some of the service's streams may have no lines in the reserve.</param>
 internal sealed record ServiceHistory(string Tenant, string Service, long From, bool IsPartial);
 
 /// <summary>How far back a full store reaches for the streams of a search.</summary>
