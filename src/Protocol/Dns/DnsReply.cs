@@ -33,7 +33,7 @@ public sealed record DnsReply(
         (DnsType)Names.FirstOrDefault(type => type.Value.Equals(name, StringComparison.OrdinalIgnoreCase)).Key;
 
     /// <param name="question">The query as it was sent.</param>
-    /// <returns>Null if the message is malformed, or is not a response to this query.</returns>
+    /// <returns>Null if the message is malformed, or its id differs from the id of the query.</returns>
     public static DnsReply? TryRead(ReadOnlySpan<byte> message, ReadOnlySpan<byte> question)
     {
         if (message.Length < question.Length || !message[..2].SequenceEqual(question[..2])) return null;

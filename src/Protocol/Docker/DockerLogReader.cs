@@ -122,8 +122,8 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         return false;
     }
 
-    /// <summary>Returns the remaining text without a line break, after the stream has ended normally. A truncated frame
-    /// is dropped.</summary>
+    /// <summary>Returns the remaining lines after the stream has ended normally, including text that does not end with
+    /// a line break. A truncated frame is dropped.</summary>
     /// <returns>False when nothing is left.</returns>
     public bool TryFlush(out DockerLine line)
     {

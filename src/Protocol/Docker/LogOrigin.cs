@@ -17,10 +17,11 @@ public enum LogServer : byte
     Kubelet,
 }
 
-/// <summary>The facts about a log that distinguish the server's timestamps from times in the text, and the next piece
-/// of a line from the first line of the next run. Times are Unix nanoseconds on the server's clock.</summary>
+/// <summary>Describes the server and the container's runs for the parser of a log. The parser needs this to tell a
+/// timestamp that the server inserted from one that the container printed, and to tell the next piece of a line from
+/// the first line of the next run. Times are Unix nanoseconds on the server's clock.</summary>
 /// <param name="Started">When the latest run of the container began.</param>
-/// <param name="Finished">The end of the run that was read completely, or 0 if there is no such run.</param>
+/// <param name="Finished">The end of the last run that was read completely, or 0 if there is no such run.</param>
 /// <param name="Now">An upper bound for timestamps. It is updated whenever bytes arrive.</param>
 public readonly record struct LogOrigin(
     LogServer Server, long Started = long.MaxValue, long Finished = 0, long Now = long.MaxValue)
@@ -29,16 +30,18 @@ public readonly record struct LogOrigin(
     // may be timestamped late and no container restarts that fast.
     private const long RunGap = 50_000_000;
 
-    /// <summary>Whether a line that began at <paramref name="begun"/> may contain the start of a later message. This
-    /// never happens in Docker's latest run.</summary>
+    /// <summary>Whether the server may have inserted a later timestamp into the line that began at
+    /// <paramref name="begun"/>. Podman can do so in any line. Docker does so only after the unterminated last line of
+    /// a run, so never in the container's latest run.</summary>
     internal bool MayBeCut(long begun) => Server == LogServer.Podman || (Server == LogServer.Docker && begun < Started);
 
     /// <returns>A lower bound for timestamps that the server may have inserted into the line that began at
     /// <paramref name="begun"/>. Timestamps up to this time are part of the line's text.</returns>
     internal long GetCutAfter(long begun) => Server == LogServer.Docker ? Math.Max(begun, Finished) : begun;
 
-    /// <summary>Whether a message continues the unfinished line that began at <paramref name="begun"/>, regardless of
-    /// the length of its pieces.</summary>
+    /// <summary>Whether Podman's message with the timestamp <paramref name="message"/> continues the unfinished line
+    /// that began at <paramref name="begun"/>. It does unless a run of the container started or ended between the two
+    /// times. Always false for other servers.</summary>
     internal bool Continues(long begun, long message) =>
         Server == LogServer.Podman && !Parts(Started, begun, message) && !Parts(Finished + RunGap, begun, message);
 

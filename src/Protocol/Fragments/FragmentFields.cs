@@ -31,8 +31,8 @@ public sealed record FragmentFields
     /// <summary>Increases with each fragment of the node. There may be gaps.</summary>
     public required long Sequence { get; init; }
 
-    /// <summary>The sequence of the previous fragment that the node handed over on the same route; 0 if it is
-    /// unknown.</summary>
+    /// <summary>The <see cref="Sequence"/> of the previous fragment that the node published to RabbitMQ for the same
+    /// destination, tenant and partition; 0 if it is unknown.</summary>
     public long After { get; init; }
 
     /// <summary>The component that read the fragment's lines. Empty if it is unknown.</summary>
@@ -51,8 +51,8 @@ public sealed record FragmentFields
     /// fragment.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>Whether the fragment may already be in the queue, because an earlier attempt to hand it over got no
-    /// answer.</summary>
+    /// <summary>Whether the RabbitMQ queue may already have a copy of the fragment, for example because an earlier
+    /// attempt to publish it got no answer.</summary>
     public bool IsResent { get; init; }
 
     /// <summary>The only endpoint that must get the fragment. Empty for all endpoints of the destination.</summary>
@@ -68,8 +68,8 @@ public sealed record FragmentFields
     /// <summary>The HTTP status with which the endpoint rejected the fragment; 0 if there was none.</summary>
     public int Status { get; init; }
 
-    /// <summary>The endpoint's response, with at most <see cref="DetailMax"/> characters. It never contains a
-    /// secret.</summary>
+    /// <summary>For a dead letter: the endpoint's response or another description of the error, with at most
+    /// <see cref="DetailMax"/> characters. It never contains a secret.</summary>
     public string Detail { get; init; } = "";
 
     /// <summary>When the fragment became a dead letter, in milliseconds since the Unix epoch; 0 for other

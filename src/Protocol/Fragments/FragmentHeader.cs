@@ -22,13 +22,13 @@ public enum FragmentKind : byte
     OtlpTraces = 5,
 }
 
-/// <summary>The reason why a fragment header could not be read.</summary>
+/// <summary>The reason why a fragment or its header could not be read.</summary>
 public enum FragmentFault
 {
     None,
 
-    /// <summary>The input ends inside the header. Either a write was interrupted, or more bytes are still to
-    /// come.</summary>
+    /// <summary>The input ends inside the header or the payload. Either a write was interrupted, or more bytes are
+    /// still to come.</summary>
     Incomplete,
 
     /// <summary>The input does not begin with the magic number of a fragment.</summary>
@@ -37,10 +37,12 @@ public enum FragmentFault
     /// <summary>Written by a later version that this one cannot read.</summary>
     UnknownVersion,
 
-    /// <summary>The header's checksum does not match it.</summary>
+    /// <summary>The checksum or the length of the header or of the payload is wrong, or the named fields are
+    /// invalid.</summary>
     Corrupt,
 
-    /// <summary>A length above <see cref="FragmentHeader.BytesMax"/>.</summary>
+    /// <summary>The header states a payload length above <see cref="FragmentHeader.BytesMax"/>, or a negative length or
+    /// count.</summary>
     TooLarge,
 }
 
@@ -88,11 +90,11 @@ public readonly record struct FragmentHeader
     /// <summary>Bytes of the block once decompressed.</summary>
     public required int UncompressedLength { get; init; }
 
-    /// <summary>The number of log entries or samples.</summary>
+    /// <summary>The number of log entries or samples, or of OTLP log records, data points or spans.</summary>
     public required int EntryCount { get; init; }
 
-    /// <summary>The size that rate and batch limits apply to: the bytes of the log lines without labels, or the
-    /// uncompressed size of the samples.</summary>
+    /// <summary>The size that rate and batch limits apply to. For a Loki push, this is the bytes of the log lines
+    /// without labels. For all other kinds, it is the uncompressed size of the payload.</summary>
     public required int LineBytes { get; init; }
 
     /// <summary>Earliest timestamp, nanoseconds since the Unix epoch.</summary>

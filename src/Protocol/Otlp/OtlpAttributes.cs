@@ -17,7 +17,7 @@ public readonly record struct OtlpAttributes(OtlpMessage Owner, int Field)
 
     public bool Has(string key) => Find(key) is not null;
 
-    /// <returns>Null if there is no attribute with this key.</returns>
+    /// <returns>Null if there is no attribute with this key, or the attribute has no value.</returns>
     public object? Get(string key) => OtlpValue.Read(Find(key)?.Message(OtlpValue.ValueField));
 
     public void Set(string key, object? value)

@@ -66,7 +66,8 @@ public readonly ref struct ExposedSample
     /// <summary>When the counter began, in milliseconds since the Unix epoch; 0: unknown.</summary>
     public long Start { get; init; }
 
-    /// <summary>Exemplars and a native histogram as TimeSeries' fields 3 and 4 of remote write.</summary>
+    /// <summary>The sample's exemplars and native histogram, if it has any. They are already encoded as fields 3 and 4
+    /// of a remote-write <c>TimeSeries</c>.</summary>
     public ReadOnlySpan<byte> Wire { get; init; }
 
     /// <summary>Whether the sample is a native histogram in <see cref="Wire"/>, and has no value.</summary>
@@ -74,8 +75,8 @@ public readonly ref struct ExposedSample
 
     public MetricType Type { get; init; }
 
-    /// <summary>The type from the last <c># TYPE</c> line before the sample, even if that line is about another
-    /// metric.</summary>
+    /// <summary>The type from the last <c># TYPE</c> line before the sample, even if that line is about another metric.
+    /// <see cref="MetricType.Unknown"/> in the protobuf format, which has no such lines.</summary>
     public MetricType TypeAbove { get; init; }
 
     /// <summary>The unit of the metric. Empty if the target declares none.</summary>
@@ -93,7 +94,8 @@ public interface ISampleSink
     bool Add(in ExposedSample sample);
 
     /// <summary>Receives the type, help and unit of a metric, before its samples.</summary>
-    /// <param name="metadata">A field 3 of remote write's <c>WriteRequest</c>; valid until the next call.</param>
+    /// <param name="metadata">A <c>MetricMetadata</c> message, encoded as field 3 of a remote-write
+    /// <c>WriteRequest</c>. It is valid only during this call.</param>
     void Describe(ReadOnlySpan<byte> metadata)
     {
     }

@@ -79,7 +79,7 @@ public static class SampleNumber
         if (whole == 0 || (uint)power >= (uint)Fractions.Length) return false;
         var (bits, exponent) = Fractions[power];
         var shift = BitOperations.LeadingZeroCount(whole);
-        var quotient = Math.BigMul(whole << shift, bits, out _); // may be less than 2 below the exact quotient
+        var quotient = Math.BigMul(whole << shift, bits, out _); // below the exact quotient by less than 2
         var spare = 64 - BitOperations.LeadingZeroCount(quotient) - DoubleBits;
         var half = 1UL << (spare - 1);
         var rest = quotient & ((1UL << spare) - 1);

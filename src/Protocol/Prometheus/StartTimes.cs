@@ -8,8 +8,8 @@ namespace Weir.Protocol.Prometheus;
 /// metric.</remarks>
 public sealed class StartTimes(ISampleSink next) : ISampleSink
 {
-    /// <summary>The maximum number of buffered samples. A histogram with more series is passed on without a start
-    /// time.</summary>
+    /// <summary>The maximum number of samples that are buffered while their <c>_created</c> series has not arrived. If
+    /// a histogram has more series, the buffered samples are passed on without a start time.</summary>
     private const int HeldMax = 1000;
 
     private const double MillisecondsMax = 1e15;

@@ -35,8 +35,8 @@ public sealed unsafe class SnappyEncoder
     // A match that begins at a skipped byte is found one byte later, and extended backwards.
     private const int StrideMin = 2 << StrideShift;
 
-    // Masks for the bytes that are hashed. Six bytes are a third faster than four, as chance matches are rarely worth a
-    // copy.
+    // Masks that select how many bytes are hashed to find a match. Hashing six bytes makes compression a third faster
+    // than hashing four, because it skips short chance matches, which are rarely worth encoding as a copy.
     private const ulong SixBytes = 0xFFFF_FFFF_FFFF;
     private const ulong EightBytes = ulong.MaxValue;
 

@@ -1,8 +1,8 @@
 namespace Weir.Protocol.Syslog;
 
 /// <summary>Finds the messages of a datagram. RFC 5426 allows only one, but some senders batch several.</summary>
-/// <remarks>A sender formats all its messages alike. So after a message with a full header, a line that has only a
-/// priority is quoted text, such as the output of <c>dmesg -r</c>.</remarks>
+/// <remarks>A sender formats all its messages alike. So if a message has a full header, a following line with a
+/// priority but no header is part of that message's text. The output of <c>dmesg -r</c> has such lines.</remarks>
 internal static class SyslogDatagram
 {
     /// <summary>Takes the first message off a datagram. It ends at a newline that another message follows.</summary>

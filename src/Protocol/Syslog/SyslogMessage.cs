@@ -38,7 +38,7 @@ public ref struct SyslogMessage
     /// <summary>All elements with their brackets; <see cref="StructuredDataReader"/> walks them.</summary>
     public ReadOnlySpan<byte> StructuredData { get; internal set; }
 
-    /// <summary>The message text, without a byte order mark.</summary>
+    /// <summary>The message text. A byte order mark after the structured data of RFC 5424 is removed.</summary>
     public ReadOnlySpan<byte> Text { get; internal set; }
 
     /// <summary>Creates a message that has only text and no other fields.</summary>

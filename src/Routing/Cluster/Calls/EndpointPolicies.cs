@@ -4,16 +4,18 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>Translates the tenants and the backlog limit of an endpoint between writers and hosts.</summary>
+/// <summary>Converts an endpoint's tenant rules and backlog limit to the <see cref="EndpointPolicy"/> that writers send
+/// to hosts, and converts that policy to the host's route for the endpoint.</summary>
 internal static class EndpointPolicies
 {
     /// <summary>Hashes a tenant name, so that hosts can look up their own tenants without learning the names of the
     /// others.</summary>
-    /// <param name="endpoint">The endpoint's opaque name.</param>
+    /// <param name="endpoint">The name by which hosts know the endpoint. It does not reveal the endpoint's
+    /// address.</param>
     public static ulong HashTenant(string endpoint, string tenant) =>
         Fnv1a.Add(Fnv1a.Add(Fnv1a.Start, endpoint), tenant);
 
-    /// <returns>Null for the default policy.</returns>
+    /// <returns>Null for the default policy, which sends the data of all tenants and sets no backlog limit.</returns>
     public static EndpointPolicy? Create(string endpoint, TenantRouting tenants, BacklogLimit limit) =>
         tenants is { Others: TenantRule.Send, Listed.Count: 0 } && limit == default ? null : new EndpointPolicy
         {
@@ -23,7 +25,8 @@ internal static class EndpointPolicies
             DropsOldest = limit.DropsOldest,
         };
 
-    /// <summary>Combines the policies of two writers into one that releases no data which either would keep.</summary>
+    /// <summary>Combines the policies that two writers have for the same endpoint. The result never lets a host skip or
+    /// drop data that either policy would keep.</summary>
     public static EndpointPolicy? Merge(EndpointPolicy? one, EndpointPolicy? other) =>
         one is null || other is null ? null : new EndpointPolicy
         {

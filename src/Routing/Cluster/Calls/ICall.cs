@@ -31,8 +31,9 @@ internal interface IWriterCalls
     /// <inheritdoc cref="Offer"/>
     ICall<LinkMessage, LinkMessage> Attend(string address);
 
-    /// <summary>Runs the stream of one lane: reads an attempt, takes it through its steps, and only then reads the
-    /// next. Ends with the exception of the first step that throws or is cancelled.</summary>
+    /// <summary>Runs the offers of one lane, one attempt at a time. It gets an attempt from
+    /// <paramref name="readSpoolAsync"/>, calls the attempt's steps in order, and only then gets the next attempt. The
+    /// task ends with the exception of the first step that throws or is cancelled.</summary>
     Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync);
 }
 

@@ -1,8 +1,8 @@
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>One attempt of a host to deliver an offer: the element of the host's stream, which calls each step once
-/// and in this order. When the writer ends the offer early or the call fails, only the last step has work left.
-/// </summary>
+/// <summary>One attempt of a host to deliver an offer to a writer. The methods are the steps of the attempt, and each
+/// is called once, in the order in which they are declared. If the writer ends the offer early or the call fails, the
+/// remaining steps do nothing, except for <see cref="Acknowledge"/>.</summary>
 internal interface IOfferAttempt
 {
     /// <summary>Announces the fragments, and waits until the writer demands their bytes.</summary>

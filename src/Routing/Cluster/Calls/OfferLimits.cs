@@ -36,23 +36,25 @@ internal static class OfferLimits
     /// fixed cost of an offer: two round trips, and a third of the CPU time that 1 MiB of lines takes.</summary>
     public const int RoomyLineBytesMax = 8 * LineBytesMax;
 
-    /// <summary>The maximum number of fragments in an offer. At 60 bytes each, a proposal is smaller than a
-    /// chunk.</summary>
+    /// <summary>The maximum number of fragments in an offer. The proposal that announces the offer needs about 60 bytes
+    /// for each fragment, so it stays below <see cref="ChunkBytesMax"/>.</summary>
     public const int FragmentsMax = 1000;
 
-    /// <summary>The maximum size of an offer, compressed or not. The largest fragment is an unsplit OpenTelemetry
-    /// request; a line has at most 8 MiB.</summary>
+    /// <summary>The maximum size of an offer, compressed or not. It must hold the largest fragment, which is an
+    /// OpenTelemetry request that is not split. A fragment with one log line is smaller, because a line has at most 8
+    /// MiB.</summary>
     public const int BytesMax = 64 * 1024 * 1024;
 
     /// <summary>The maximum bytes of an offer in one message of a call. A writer rejects messages above twice this
     /// size.</summary>
     public const int ChunkBytesMax = 64 * 1024;
 
-    /// <summary>The maximum size of the progress record in a proposal, so that the whole proposal fits into one
-    /// message.</summary>
+    /// <summary>The maximum size of a proposal's progress record, which says how far earlier pushes of the offered
+    /// fragments got. The limit ensures that the whole proposal fits into one message.</summary>
     public const int ProgressBytesMax = 48 * 1024;
 
-    /// <summary>The maximum number of offers that a writer lets one host upload at a time.</summary>
+    /// <summary>The maximum number of offers that a writer lets one host upload at a time. The host's side lanes have a
+    /// separate limit.</summary>
     public const int UploadsMax = 4;
 
     /// <summary>The maximum number of its own endpoints that a host names when it opens a link.</summary>

@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>The queue of outgoing messages for one link. Senders never wait: if the peer does not read and the queue
-/// overflows, the link ends.</summary>
+/// <summary>The queue of outgoing messages for one link, which is the long-lived call between a host and a writer or
+/// between two writers. Senders never wait: if the peer does not read and the queue overflows, the link ends.</summary>
 internal sealed class Outbox(long bytesMax)
 {
     private const int MessageBytes = 64; // overhead per message, in addition to its content
@@ -52,7 +52,8 @@ internal sealed class Outbox(long bytesMax)
         ICall<LinkMessage, LinkMessage> call, Func<LinkMessage, CancellationToken, ValueTask> take,
         CancellationToken cancel)
     {
-        // Not disposed: a late post may still cancel it. It has no timer, and the registration below is disposed.
+        // This token source is not disposed, because a late TryPost may still cancel it. Nothing leaks: it has no
+        // timer, and the registration below is disposed.
         var ended = new CancellationTokenSource();
         await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), ended);
         _overflow = () => _ = ended.CancelAsync(); // asynchronous, because the caller of TryPost may hold a lock

@@ -24,8 +24,9 @@ internal sealed class StateNews(TimeProvider time)
         return true;
     }
 
-    /// <summary>Clears the clocks, which always change, and rounds the averages, which take minutes to reach
-    /// zero.</summary>
+    /// <summary>Returns a copy of the state for comparing it with the last report. The sequence number and the clocks
+    /// are cleared, because they always change. The average rates are rounded, because they keep changing for minutes
+    /// after the traffic has stopped.</summary>
     private static NodeState WithoutNoise(NodeState state)
     {
         var plain = state.Clone();

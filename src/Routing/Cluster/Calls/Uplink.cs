@@ -2,13 +2,15 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>The send window that all uploads of a host share, sized from the writers' receipts. Thread-safe.</summary>
-/// <remarks>TCP and HTTP/2 would buffer a minute of a slow link's traffic, and a heartbeat behind that would miss its
-/// lease. So the window holds one round trip and <see cref="QueueDelay"/> of the measured bandwidth.</remarks>
+/// <summary>The send window of a host: the limit on the unconfirmed bytes of all its uploads to writers. The window is
+/// sized from the receipts with which writers confirm those bytes. Thread-safe.</summary>
+/// <remarks>TCP and HTTP/2 would buffer a minute of a slow link's traffic. The answer to a heartbeat would wait behind
+/// that traffic, and the writer's lease would expire. So the window holds only the bytes that the measured bandwidth
+/// carries in one round trip plus <see cref="QueueDelay"/>.</remarks>
 internal sealed class Uplink(TimeProvider time)
 {
-    /// <summary>The maximum number of unconfirmed segments of one upload. The second keeps the link busy while the
-    /// first one's receipt returns.</summary>
+    /// <summary>The maximum number of unconfirmed segments of one upload. A segment is the part of an upload that one
+    /// receipt confirms. The second segment keeps the link busy while the receipt for the first returns.</summary>
     public const int SegmentsMax = 2;
 
     /// <summary>The smallest send window, which is also the initial one. Its segments have 1 KiB, to which framing adds
@@ -19,8 +21,8 @@ internal sealed class Uplink(TimeProvider time)
     /// mislead the measurement.</summary>
     private const int GrowthMax = 4;
 
-    /// <summary>The size of an offer in send windows. That is about ten seconds of upload, so the idle wait for its
-    /// outcome wastes little bandwidth.</summary>
+    /// <summary>The size limit of an offer, as a multiple of its share of the send window. Such an offer takes about
+    /// ten seconds to upload, so the idle time while the host waits for the outcome wastes little bandwidth.</summary>
     private const int WindowsPerOffer = 20;
 
     /// <summary>The lowest limit on the bytes of unanswered proposals, enough for about 130 small ones. The limit grows
@@ -36,8 +38,9 @@ internal sealed class Uplink(TimeProvider time)
     private int _uploads;
     private bool _hasReceipts = true;
 
-    /// <summary>Limits the proposals that no writer has answered yet. Hosts send proposals unasked, and those of 1,000
-    /// lanes would fill a slow link until all calls time out.</summary>
+    /// <summary>Limits the bytes of proposals (the messages that announce offers) that no writer has answered yet. A
+    /// host sends them without waiting for demand, so the proposals of 1,000 lanes would fill a slow link until all
+    /// calls time out.</summary>
     public ByteGate Proposals { get; } = new(ProposalBytesMin, int.MaxValue);
 
     /// <summary>How many bytes an upload sends per receipt.</summary>
@@ -82,8 +85,8 @@ internal sealed class Uplink(TimeProvider time)
         lock (_gate)
         {
             _confirmedBytes += segment.Bytes;
-            // Track the round trip. A long delay at the smallest window comes from the network, not from this host's
-            // queue.
+            // Keep the shortest delay of a receipt as the round-trip time. Adopt a much longer delay only at the
+            // smallest window, where it must come from the network and not from bytes that this host has queued.
             if (delay < _roundTrip || (_windowBytes == WindowBytesMin && delay > _roundTrip + QueueDelay))
                 _roundTrip = delay;
             var growth = Math.Min((_roundTrip + QueueDelay) / delay, GrowthMax);

@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Calls;
 
-/// <summary>Converts the facts of a fragment to and from their wire format.</summary>
+/// <summary>Converts a fragment's sizes, entry count and time range between <see cref="FragmentFacts"/> and the
+/// protobuf message <see cref="Contents"/>.</summary>
 internal static class WireFacts
 {
     public static Contents ToContents(this FragmentFacts facts) => new()

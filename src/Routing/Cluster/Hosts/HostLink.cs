@@ -29,8 +29,8 @@ internal sealed class HostLink(
 {
     private const int InboxMax = 64;
 
-    /// <summary>The number of links over which a stopping host tries to send its goodbye. A writer that is down fails
-    /// at once.</summary>
+    /// <summary>The maximum number of links over which a stopping host tries to send its goodbye. Several attempts are
+    /// cheap, because a link to a writer that is down fails at once.</summary>
     private const int GoodbyeAttemptsMax = 4;
 
     private const long OutboxBytesMax = 2L * MembershipLimits.MessageBytesMax;

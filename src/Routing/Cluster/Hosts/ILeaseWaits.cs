@@ -2,9 +2,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>Remembers across restarts when a lane began to wait for the lease of an earlier process, and which writer
-/// got the next lease. Otherwise, a host that crashes more often than a lease lasts would wait forever. Thread-safe.
-/// </summary>
+/// <summary>Stores across restarts how long a lane has waited for a lease to expire. After a restart, a lane must wait
+/// because the host's previous process may have given a writer a lease to push the lane's offer. Without this record,
+/// the wait would begin again at each start, and would never end on a host that crashes more often than a lease lasts.
+/// It also stores which writer got the next lease. Thread-safe.</summary>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal interface ILeaseWaits
 {
@@ -16,7 +17,8 @@ internal interface ILeaseWaits
     /// <paramref name="since"/>.</returns>
     (ulong Writer, long Since) GetOrAdd(LaneKey lane, long fragment, long since);
 
-    /// <summary>Ends the wait. Call it before the lane grants a lease to that writer.</summary>
+    /// <summary>Ends the recorded wait, and stores the writer that gets the next lease. Call it before the lane grants
+    /// a lease to <paramref name="writer"/>.</summary>
     void NoteLease(LaneKey lane, long fragment, ulong writer);
 
     void Remove(LaneKey lane);

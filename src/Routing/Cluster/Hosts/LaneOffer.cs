@@ -32,8 +32,8 @@ internal sealed class LaneOffer(
     private const int ProposalHeadBytes = 200;
     private const int ProposedFragmentBytes = 50;
 
-    // The start of the wait for an earlier lease to expire. No earlier process or forwarder has granted one after this
-    // time.
+    // When this lane began to wait for an earlier lease to expire. No earlier process of this host, and no earlier
+    // forwarder of this lane, has granted a lease after this time.
     private long _waitsSince = time.GetTimestamp();
     private (long Fragment, ulong? LeasedTo)? _recorded; // as stored in LeaseWaits; LeasedTo is null while waiting
     private Lease? _lease; // non-null while a writer may push the fragments
@@ -159,8 +159,8 @@ internal sealed class LaneOffer(
             .ToDictionary(fragment => fragment, fragment => reported[fragment.Id].First()));
     }
 
-    /// <summary>Marks the recorded progress as in doubt. Call it before an upload to a writer that will push without
-    /// reporting its progress first.</summary>
+    /// <summary>Marks the entries that the recorded progress lists as unsent as in doubt. Call it before an upload to a
+    /// writer that will push them without reporting that first.</summary>
     public async ValueTask PutInDoubtAsync(Proposal proposal)
     {
         var known = ListProgress(proposal);
@@ -183,8 +183,9 @@ internal sealed class LaneOffer(
         return known;
     }
 
-    /// <summary>Adds the recorded progress, and halves the proposal until it fits. If a single fragment's progress is
-    /// too large, it is omitted.</summary>
+    /// <summary>Adds the recorded progress of earlier pushes to the proposal. While that record exceeds
+    /// <see cref="OfferLimits.ProgressBytesMax"/>, the second half of the proposal's fragments is removed. If the
+    /// record of a single fragment is too large, the fragment is proposed without it.</summary>
     private void AddProgress(Proposal proposal)
     {
         var known = ListProgress(proposal);
@@ -208,6 +209,7 @@ internal sealed class LaneOffer(
     }
 
     /// <param name="Writer">The random id of the writer's current run; 0 if it is unknown.</param>
-    /// <param name="AnsweredAt">When this host got the last heartbeat that it answered.</param>
+    /// <param name="AnsweredAt">When this host last granted or extended the lease, by finishing an upload or answering
+    /// a heartbeat. For a lease from an earlier process or forwarder, when the wait for it began.</param>
     private readonly record struct Lease(ulong Writer, long AnsweredAt);
 }

@@ -18,11 +18,13 @@ namespace Weir.Routing.Cluster.Hosts;
 
 /// <summary>Offers the fragments of a lane to the writer that owns it, one offer at a time. The spool keeps each
 /// fragment until the writer has reported its outcome.</summary>
-/// <remarks>It supplies both ends of the lane's stream: it reads attempts, and concludes them.</remarks>
+/// <remarks>This class creates each <see cref="OfferAttempt"/>, and handles its result in <see cref="Conclude"/>.
+/// <see cref="IWriterCalls.ForwardAsync"/> runs the steps in between.</remarks>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class OfferForwarder : LaneRunner
 {
-    // This many failed attempts in a row are not reported as a fault. A handover or a writer's restart can need them.
+    // This many failed attempts in a row are not reported as a fault, because they are normal while the lane moves to
+    // another writer or a writer restarts.
     private const int QuietAttempts = 4;
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromSeconds(4));
@@ -163,7 +165,8 @@ internal sealed class OfferForwarder : LaneRunner
             Progress.Sending(InFlight.Count);
             await ResumedAsync(cancel);
             await AwaitSideTurnAsync(cancel);
-            // Wait for room before choosing the address, to avoid a writer that fails during the wait.
+            // Wait until the limit on unanswered proposals admits this one, and only then choose the address. An
+            // address that is chosen earlier could fail during the wait.
             await _route.Calls.Uplink.Proposals.EnterAsync(_offer.ProposalBytes, cancel);
             _proposalBytes = _offer.ProposalBytes;
             _attempts++;
@@ -174,8 +177,9 @@ internal sealed class OfferForwarder : LaneRunner
         }
     }
 
-    /// <summary>Lets only one side lane at a time make an offer, until the writer shows that it supports side lanes. A
-    /// writer of 0.5.0 would give each of them a full share.</summary>
+    /// <summary>Lets only one side lane of an endpoint and tenant make an offer at a time, until the writer shows that
+    /// it supports side lanes. A writer of 0.5.0 gives every lane an equal share of its capacity, so many side lanes
+    /// would crowd out the shared lane.</summary>
     private async ValueTask AwaitSideTurnAsync(CancellationToken cancel)
     {
         if (_lane.Key.Side == 0 || _writerKnowsSideLanes) return;
@@ -192,8 +196,9 @@ internal sealed class OfferForwarder : LaneRunner
     }
 
     /// <summary>Whether a stop should wait for the outcome of an offer that the writer pushes in several requests.
-    /// Without the outcome, the host would not know which requests succeeded. A writer of 0.6.0 sends it only after the
-    /// last request.</summary>
+    /// Without the outcome, the host would not know which requests succeeded. A current writer ends the offer early
+    /// when the host asks. A writer of 0.6.0 sends the outcome only after the last request, so the host waits for it
+    /// only while the endpoint accepts requests.</summary>
     private bool IsFinishing() =>
         _isSplit && _offer.State != OfferState.Unsent && (_isHeld || Progress.IsProgressing);
 

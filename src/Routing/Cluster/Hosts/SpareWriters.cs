@@ -48,7 +48,8 @@ internal sealed class SpareWriters(
         }
     }
 
-    /// <returns>A result for each address, and a second one where it leads to two writers.</returns>
+    /// <returns>A result for each address. If an address is a load balancer and the probes reach a second writer behind
+    /// it, the list has a result for that writer too.</returns>
     public async Task<List<PathResult>> TestAsync(CancellationToken cancel)
     {
         var tested = _directory.Writers;

@@ -7,7 +7,8 @@ namespace Weir.Routing.Cluster.Hosts;
 
 /// <summary>The runner of a lane whose destination has no known endpoints yet. It only reports why the fragments wait,
 /// and is stopped when the endpoints are known.</summary>
-/// <param name="linkTrouble">Returns why no writer has sent its endpoints, or null if one has.</param>
+/// <param name="linkTrouble">Returns the fault that keeps this node from learning the writers' endpoints, such as a
+/// broken link, or null if there is no such fault.</param>
 internal sealed class UnassignedLane(ILaneQueue lane, Func<Fault?> linkTrouble, WriterContext context)
     : LaneRunner("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
 {

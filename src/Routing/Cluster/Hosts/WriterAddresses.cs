@@ -98,9 +98,11 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         Failed?.Invoke(address);
     }
 
-    /// <summary>Notes why a call has failed, and describes what keeps the host from its writers.</summary>
-    /// <remarks>A token can name a writer that does not exist yet, as the Helm chart's does. So an address that has
-    /// never worked is not blamed alone while there are others.</remarks>
+    /// <summary>Records why a call has failed, and returns the fault to report for the host's connection to its
+    /// writers.</summary>
+    /// <remarks>A join token can name a writer that does not exist yet, as the token of the Helm chart does. So while
+    /// no address works and several are known, the fault does not single out an address that has never worked. It lists
+    /// the addresses once all of them have failed.</remarks>
     public Fault NoteError(string address, CallException failure)
     {
         lock (_gate)

@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Hosts;
 
-/// <summary>While no writer address works, probes all of them in parallel, with staggered starts. Lanes try addresses
-/// one by one, and each address that drops packets costs them a timeout.</summary>
+/// <summary>While no writer address works, probes all of them in parallel, with staggered starts. Without this search,
+/// lanes would try the addresses one by one, and wait for a timeout at each address that drops packets.</summary>
 internal sealed class WriterSearch(WriterAddresses addresses, WriterProbe probe, TimeProvider time)
 {
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(250);

@@ -34,10 +34,12 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>Returns why no writer has sent its endpoints, or null if one has.</summary>
+    /// <summary>Returns the fault that keeps this node from learning the writers' endpoints, or null if there is none.
+    /// On a host, this is why it has no link to a writer. On a writer, there is a fault only while it starts.</summary>
     public Func<Fault?> LinkTrouble { get; init; } = () => null;
 
-    /// <summary>How long an unanswered offer stays with its writer, given the time that a push can take.</summary>
+    /// <summary>Given the writer's push timeout, returns how long after the host's last answer that writer may still be
+    /// pushing an offer. Until then, no other writer may push the offer.</summary>
     public Func<TimeSpan, TimeSpan> LeaseEnd { get; init; } =
         pushTimeout => OfferLimits.Lease + pushTimeout + OfferLimits.LeaseMargin;
 
@@ -90,8 +92,10 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>Finds the writers' endpoints for a destination of this host. If a module declares an endpoint that the
-    /// writers lack, it refers to another server and does not match, even if its label is the same.</summary>
+    /// <summary>Finds the writers' endpoints for a destination of this host. A destination in a module can match a
+    /// writers' destination with the same component and label, although the ids differ. Such a match is rejected if the
+    /// host's destination declares an endpoint that the writers lack, because it then refers to another
+    /// server.</summary>
     public List<DirectoryEntry> Match(string destination, IReadOnlyList<DirectoryEntry> directory)
     {
         var matched = DestinationMatch.Find(destination, directory.Select(entry => entry.Destination));
@@ -140,8 +144,10 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>Returns the key under which the lane is offered. A writer accepts one offer at a time from each lane of
-    /// a host. Several modules can match one destination, so each gets a range of partitions.</summary>
+    /// <summary>Returns the key under which the lane is offered. Destinations in several modules can match the same
+    /// destination of the writers, and a writer accepts only one offer at a time for each key of a host. So a
+    /// destination whose id differs from the writers' gets its own range of partition numbers, derived from a hash of
+    /// its id.</summary>
     private static LaneKey GetOfferedKey(LaneKey lane, DirectoryEntry endpoint)
     {
         var range = lane.Destination == endpoint.Destination ? 0 : (int)Fnv1a.Add(Fnv1a.Start, lane.Destination) | 1;

@@ -18,7 +18,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
 
     private readonly Member[] _live = [.. members.Where(member => member.IsShown)];
 
-    // The writers' errors by lane id. A host learns only the state of its lane, and only the writer knows the cause.
+    // The writers' errors by lane id. They are shown for the hosts' lanes, because a host is told only that its lane
+    // fails, and only the writer knows the cause.
     private readonly ILookup<string, WriterLane> _causes = members
         .Where(member => member is { IsShown: true, IsWriter: true, State.Broker: null })
         .SelectMany(member => member.State.Lanes.Select(lane => new WriterLane(member.State.Name, lane)))
@@ -206,8 +207,9 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     {
         var named = FindNaming(id);
         var pushedTo = named.Select(one => one.destination!.PushedTo).FirstOrDefault(other => other.Length > 0, id);
-        // Find the nodes that define the endpoints. A host counts only if its writers sent them: such names begin with
-        // @.
+        // Find the nodes that define the destination's endpoints: nodes whose destination is local, writers that have
+        // endpoints for it, and hosts that have received endpoints from their writers. The names of received endpoints
+        // begin with @.
         var defining = (pushedTo == id ? named : FindNaming(pushedTo)).Where(one => one.destination!.Local
             || (one.destination.Endpoints is [var first, ..]
             && (one.member.IsWriter || first is ['@', ..] and not LaneKey.Broker))).ToArray();

@@ -5,7 +5,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>A node in an answer of the API.</summary>
-/// <param name="LastSeen">When the node last reported its state, by the clock of the node that answers.</param>
+/// <param name="LastSeen">When the node last reported its state, by the clock of the node that answers. For a node with
+/// an open link, which reports only changes, this is the current time.</param>
 /// <param name="Unhealthy">The first few unhealthy components, each with the reason.</param>
 /// <param name="IsHealthy">Whether the node is known to be healthy. False if it is not reporting.</param>
 /// <param name="Shards">The number of shards that the node owns; 0 if the node is gone.</param>
@@ -20,7 +21,8 @@ public sealed record MemberView(
     /// <summary>The first few components that work but need attention, each with the reason.</summary>
     public IReadOnlyList<string> Degraded { get; init; } = [];
 
-    /// <summary>The longest that unread data of one of its sources has waited.</summary>
+    /// <summary>The largest read lag among the node's sources, which is how long a source's unread data has
+    /// waited.</summary>
     public double ReadLagSeconds { get; init; }
 
     /// <summary>Restarts after a crash or kill in the last ten minutes, since the node's last normal stop.</summary>
@@ -80,8 +82,8 @@ public sealed record LaneView(
     /// <summary>The error is a writer's, so the endpoint is configured there and not on the lane's node.</summary>
     internal bool IsWriterError { get; init; }
 
-    /// <summary>Seconds until lookups resume at an endpoint that has denied read access; 0 if lookups are
-    /// enabled.</summary>
+    /// <summary>Seconds until Weir queries the endpoint again for reconciliation, after the endpoint has denied read
+    /// access; 0 if these queries are not suspended.</summary>
     public double LookupsOffForSeconds { get; init; }
 
     /// <summary>The first few source components that have stopped reading because the lane's backlog is full.</summary>
@@ -90,7 +92,8 @@ public sealed record LaneView(
     /// <summary>Entries that <c>drop_oldest</c> has dropped since the lane was last empty.</summary>
     public long DroppedEntries { get; init; }
 
-    /// <summary>The stream or series of a set-aside lane; "" for an ordinary lane.</summary>
+    /// <summary>If this lane holds a stream or series that was set aside because it keeps getting HTTP 500: that stream
+    /// or series. "" for an ordinary lane.</summary>
     public string SetAsideStream { get; init; } = "";
 
     /// <summary>Estimated time until the spool of its node is full; null while the spool does not grow.</summary>
@@ -99,8 +102,8 @@ public sealed record LaneView(
     /// <summary>The services whose heavy streams wait in this lane's side lanes. Null from a node of 0.5.0.</summary>
     public IReadOnlyList<StormView>? Storms { get; init; }
 
-    /// <summary>The service with the highest rate, if the lane is delayed and has no side lanes; otherwise
-    /// "".</summary>
+    /// <summary>The service that has added the most to the backlog, if the lane is delayed and has no side lanes;
+    /// otherwise "".</summary>
     internal string LargestService { get; init; } = "";
 
     /// <summary>The lane's key in the spool of its node.</summary>

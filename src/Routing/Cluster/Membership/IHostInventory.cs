@@ -27,7 +27,8 @@ internal sealed record InventoryHost(
     /// <summary>The undelivered data other than the backlog that a departed host left behind; otherwise null.</summary>
     public HostRemainder? Remainder { get; init; }
 
-    /// <summary>Whether <see cref="LostWriter"/> is a copy of this writer. It is then named by its address.</summary>
+    /// <summary>Whether <see cref="LostWriter"/> is a copy of this writer, which is another process with the same id.
+    /// <see cref="LostWriter"/> then holds the address of the copy instead of a name.</summary>
     public bool IsBehindCopy { get; init; }
 
     /// <summary>Whether no writer saw the host depart, so that it may have run later than recorded, and with a larger

@@ -18,8 +18,9 @@ public interface ILiveWriters
     /// <returns>The new list.</returns>
     ValueTask<IReadOnlyList<string>> ChangedAsync(IReadOnlyList<string> known, CancellationToken cancel);
 
-    /// <summary>Finds an endpoint for which a writer has parked so much of a tenant's data that agents should stop
-    /// sending to the shard.</summary>
+    /// <summary>Checks whether agents should stop sending a tenant's data to a RabbitMQ shard. They should when an
+    /// endpoint does not accept the data, and a writer has moved too much of it to parked queues (the queues for the
+    /// backlogs of stalled lanes).</summary>
     /// <returns>The endpoint that is not accepting the data; "" if there is none.</returns>
     string HeldBackBy(string destination, string tenant, int shard);
 

@@ -24,8 +24,9 @@ public interface IShardOwners
     /// <summary>The lanes within the shards.</summary>
     IReadOnlyList<LaneStatus> Lanes { get; }
 
-    /// <summary>Permanently removes the parked data of a lane whose endpoint is not configured, and counts it as
-    /// dropped. If it is cancelled, the remaining data stays.</summary>
+    /// <summary>Permanently removes the data of a lane whose endpoint is not configured from its parked queue (a
+    /// RabbitMQ queue for the backlog of a stalled lane), and counts the data as dropped. If the call is cancelled, the
+    /// remaining data stays.</summary>
     /// <param name="lane">The lane's id, from <see cref="LanePauses.IdOf(in Ports.LaneKey)"/>.</param>
     /// <returns>The number of discarded entries.</returns>
     ValueTask<long> DiscardAsync(string lane, CancellationToken cancel);

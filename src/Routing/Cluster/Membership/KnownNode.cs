@@ -24,7 +24,8 @@ internal sealed class KnownNode(
             .Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>The lanes for which agents should stop sending; usually none.</summary>
+    /// <summary>The lanes of this RabbitMQ writer whose backlog is so large that agents should stop sending the
+    /// tenant's data to the shard; usually none.</summary>
     public LaneState[] HoldingBack => field ??= [.. State.Lanes.Where(lane => lane.HoldsBack)];
 
     public int Bytes => bytes;

@@ -58,7 +58,7 @@ public sealed record Member(
 
     public bool IsWriter => State.Roles.Contains(NodeSelf.Writer);
 
-    /// <summary>Whether a node uses the queues of version 0.1. Later builds have that version number too, but they
-    /// report their clock.</summary>
+    /// <summary>Whether a node uses the RabbitMQ queues of version 0.1. Later builds have that version number too, so
+    /// the check is that the node does not report its clock, which later builds do.</summary>
     internal static bool IsFormer(NodeState state) => state is { Broker: not null, ClockMs: 0 };
 }

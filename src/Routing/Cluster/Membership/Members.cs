@@ -157,8 +157,9 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         {
             _known.TryGetValue(message.From, out var known);
             var run = (message.StartedAtMs, state.Sequence);
-            // Ignore an outdated state, but not from a departed node: its earlier run's clock may have been ahead. For
-            // linked nodes, a writer has already filtered outdated states out.
+            // Ignore a state that is not newer than the stored one. A departed node is exempt, because the clock of its
+            // earlier run may have been ahead. Linked nodes are exempt too, because a writer has already filtered their
+            // outdated states out.
             if (known is { IsHere: true } && !AreLinked
                 && run.CompareTo((known.StartedAtMs, known.State.Sequence)) <= 0)
                 return false;
@@ -301,8 +302,9 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         if (Inventory is { } inventory && Find(id) is { } node) inventory.Record(node, last);
     }
 
-    /// <summary>Detects a writer that loses all nodes at once. It is probably cut off itself, and its hosts use another
-    /// writer.</summary>
+    /// <summary>Detects that this writer has lost its links to all other nodes, including another writer, at about the
+    /// same time. This writer is then probably cut off, and its hosts use the other writer. So their condition becomes
+    /// unknown instead of gone.</summary>
     private void NoteIsolation()
     {
         if (Inventory is null || _known.Values.Any(known => known.IsLinked && known.Id != self.Id)) return;
@@ -355,8 +357,9 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         _stateBytes -= known.Bytes;
     }
 
-    /// <summary>Updates the list of writers and the gauges, unless a linked host has changed. Those change in thousands
-    /// and own no shards, so they wait for <see cref="Expire"/>.</summary>
+    /// <summary>Updates the list of writers and the gauges after a node has changed, unless that node is another host
+    /// that reports over a link. Thousands of such hosts can change at once, and they own no shards, so the next
+    /// <see cref="Expire"/> counts them.</summary>
     private void RecountFor(KnownNode changed)
     {
         if (!AreLinked || changed.IsWriter || changed.Id == self.Id) Recount();

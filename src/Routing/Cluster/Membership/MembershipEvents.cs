@@ -15,8 +15,8 @@ internal sealed class MembershipEvents(NodeEvents node)
     private readonly Metric _liveWriters =
         node.Metrics.Gauge("weir_cluster_writers", "Live writers that can own shards.").With();
 
-    /// <summary>Counts a message that was skipped, for example because it was malformed or late. Nothing else is
-    /// lost.</summary>
+    /// <summary>Counts a message from a node that was skipped, for example because it was malformed or late. Other
+    /// messages are not affected.</summary>
     /// <param name="reason">The value of the metric's <c>reason</c> label.</param>
     public void NodeMessageSkipped(string reason, string detail)
     {

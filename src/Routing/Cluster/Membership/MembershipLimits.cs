@@ -3,7 +3,8 @@ namespace Weir.Routing.Cluster.Membership;
 /// <summary>Timeouts and size limits of the messages between nodes. They are the same on all nodes.</summary>
 public static class MembershipLimits
 {
-    /// <summary>A node publishes its state at least this often.</summary>
+    /// <summary>How often a node publishes its state while it knows other nodes. A node that reports over a link to a
+    /// writer sends the state only if it has changed.</summary>
     public static readonly TimeSpan PublishEvery = TimeSpan.FromSeconds(2);
 
     /// <summary>How often a cluster member publishes its state while it knows no other node. It is shorter than
@@ -13,7 +14,8 @@ public static class MembershipLimits
     /// <summary>The publishing interval of a standalone node, which keeps its rates up to date.</summary>
     public static readonly TimeSpan PublishAloneEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>The minimum time between two published states, whatever changes.</summary>
+    /// <summary>The minimum time between two states that the publishing loop sends, however often the state
+    /// changes.</summary>
     public static readonly TimeSpan PublishGapMin = TimeSpan.FromMilliseconds(200);
 
     /// <summary>A node that is silent for this long, which is 1.5 times <see cref="PublishEvery"/>, is shown as
@@ -44,8 +46,8 @@ public static class MembershipLimits
     /// <summary>The maximum total size of the encoded states of all nodes.</summary>
     public const long StatesBytesMax = 64L << 20;
 
-    /// <summary>Replaces <see cref="MembersMax"/> in a fleet whose nodes report to writers, where hosts do not receive
-    /// each other's states.</summary>
+    /// <summary>The higher limit that replaces <see cref="MembersMax"/> or <see cref="StatesBytesMax"/> in a fleet
+    /// whose nodes report to writers, where hosts do not receive each other's states.</summary>
     internal const int LinkedMembersMax = 250_000;
 
     /// <inheritdoc cref="LinkedMembersMax"/>

@@ -47,7 +47,7 @@ public sealed class NodeRequests(
     private long _lastId = random.NextInt64();
 
     /// <summary>Used to publish this node's state before it answers a ledger request, so that <c>weir status</c> also
-    /// shows the problem behind a loss in the ledger. Null unless the node is a host or writer of a cluster.</summary>
+    /// shows the problem behind a loss in the ledger. Null on a standalone node and in a RabbitMQ fleet.</summary>
     internal Presence? Presence { get; init; }
 
     /// <summary>Whether a request of this node is waiting for its answer.</summary>

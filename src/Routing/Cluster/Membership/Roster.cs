@@ -56,8 +56,9 @@ internal sealed class Roster
             .Select(AddStatus).OrderBy(member => member.Id, StringComparer.Ordinal),
     ];
 
-    /// <summary>The nodes that are missing or stopped with undelivered data. A writer that is among
-    /// <see cref="Heard"/> is left out, because its last state says more.</summary>
+    /// <summary>The nodes for which <see cref="InventoryHost.IsProblem"/> is true: they are missing, report through an
+    /// unreachable writer, have stopped with undelivered data, or cannot start. A writer that is among
+    /// <see cref="Heard"/> is left out, because its last state has more details than its inventory entry.</summary>
     public IReadOnlyList<InventoryHost> Problems => field ??=
     [
         .. _recorded.Values.Where(node => node.IsProblem)
