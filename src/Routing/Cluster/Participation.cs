@@ -172,8 +172,9 @@ public sealed class Participation
         }
     }
 
-    /// <summary>Whether a node may send requests to this one. In a linked fleet only writers may. A host trusts unknown
-    /// senders, because its writer forwards only the requests of writers.</summary>
+    /// <summary>Whether a node may send requests to this one. In a fleet whose hosts connect directly to writers,
+    /// without RabbitMQ, only writers may. A host also accepts senders that it does not know, because its writer
+    /// forwards only the requests of writers.</summary>
     private bool MayAsk(string node) =>
         !_parts.IsLinked || node == Self.Id || (_members.Find(node)?.IsWriter ?? !Self.Roles.Contains(NodeSelf.Writer));
 

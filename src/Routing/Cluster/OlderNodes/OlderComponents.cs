@@ -54,8 +54,9 @@ internal static class OlderComponents
         return known with { Since = fault.Since };
     }
 
-    /// <summary>Adds the error of a failed reload to a goodbye as its start error. A host of 0.8.0 does not check its
-    /// configuration when it stops.</summary>
+    /// <summary>If the host's last reload failed, stores that error in its goodbye as the reason why it cannot start
+    /// again. Hosts of 0.8.0 and earlier do not check their configuration when they stop, and so send no start
+    /// error.</summary>
     /// <param name="state">The host's last report.</param>
     public static Goodbye AddStartError(Goodbye last, NodeState state)
     {

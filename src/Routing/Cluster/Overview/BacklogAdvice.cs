@@ -36,7 +36,8 @@ internal static class BacklogAdvice
         if (parts.Sum(part => part.DroppedEntries) is > 0 and var dropped)
             return fault.With("dropped", Counted.Of(dropped, [lane.Destination]));
 
-        // Omit the full-spool forecast while a storm is catching up: it looks back five minutes, and so is outdated.
+        // Omit the forecast of a full spool while the lane is catching up after a log storm. The forecast is based on
+        // the spool's growth in the last five minutes, and so is outdated.
         if (lane.Storms?.Count > 0 && StormAdvice.EstimateSeconds(facts, lane.Id) is not null) return fault;
         return lane.KnownState != LaneState.Orphaned && parts.Min(part => part.SpoolFullInSeconds) is { } seconds
             ? fault.With("full_in", (long)seconds) : fault;

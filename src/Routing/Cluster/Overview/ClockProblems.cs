@@ -15,7 +15,8 @@ internal sealed class ClockProblems : IProblemKind
     {
         var different = FindDifferent(facts).ToList();
         var named = different.Select(problem => problem.Node).ToHashSet(StringComparer.Ordinal);
-        // Avoid duplicates: a writer also warns a host of a clock difference, even if the writer's own clock is wrong.
+        // A writer warns a host if their clocks differ, even if it is the writer's clock that is wrong. So omit these
+        // warnings if a writer's clock differs from the median, or if the host is already reported for that.
         var isWriterWrong = facts.Members.Any(member => member.IsWriter && named.Contains(facts.Names.Of(member.Id)));
         return facts.Faults.Where(one => one.IsOfClock)
             .Where(one => one.Component == "clock" || !(isWriterWrong || named.Contains(facts.Names.Of(one.Node))))

@@ -34,8 +34,9 @@ internal sealed class LossProblems : IProblemKind
         where member.IsLive || GetNumber(fault, "until_ms") > facts.Now.ToUnixTimeMilliseconds()
         select (member.Id, fault.FitTo(fault.Subject, member.State.IsPromtail));
 
-    /// <summary>Reads the losses of older nodes from the ledger. A row without a node is the sum of several nodes, and
-    /// can repeat the losses of newer ones.</summary>
+    /// <summary>Reads from the ledger the losses of nodes of 0.3 and earlier, which do not report them in their state.
+    /// A row without a node is the sum of several nodes, so it can repeat losses that newer nodes have
+    /// reported.</summary>
     private static IEnumerable<(string Node, Fault Fault)> ReadLedger(ClusterFacts facts)
     {
         var older = facts.Shown.Where(one => OlderLanes.OmitsLosses(one.State)).Select(one => one.Id).ToHashSet();

@@ -51,7 +51,8 @@ public sealed record Problem(
     /// cause says it.</summary>
     internal string Impact { get; init; } = "";
 
-    /// <summary>Whether the cause names the largest storm of its lane, which therefore needs no note.</summary>
+    /// <summary>Whether the cause already describes the largest log storm of the problem's lane. That storm then gets
+    /// no note of its own.</summary>
     internal bool NamesStorm { get; init; }
 
     /// <summary>The problem triggers no notification before this time.</summary>

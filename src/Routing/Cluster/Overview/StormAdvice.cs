@@ -30,7 +30,8 @@ internal static class StormAdvice
         }
     }
 
-    /// <summary>Adds the largest service of a lane to its problem, with remedies only if it has a storm.</summary>
+    /// <summary>Names the lane's busiest service in the cause of the lane's problem. The remedies for a log storm are
+    /// added only if that service's rate has risen, and not if an outage caused its backlog.</summary>
     public static Problem AddTo(Problem problem, ClusterFacts facts, LaneView[] parts)
     {
         if (!parts.Any(part => part.Storms?.Count > 0))

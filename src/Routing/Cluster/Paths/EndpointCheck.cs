@@ -37,7 +37,8 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
             test.Path.MergeFrom(await TestAsync(test.Endpoint, test.Path, stop));
         });
 
-        // A denied tenant that is idle counts as unused if the endpoint works for others: it may have been closed.
+        // A tenant that gets a 401 or 403 may have been closed on purpose. So it counts as unused, not as failing, if
+        // it has no configured entry and no backlog, and the endpoint works for another tenant.
         var paths = tests.ConvertAll(test => test.Path);
         var working = paths.Where(path => path.State == PathState.Working).Select(path => path.Endpoint).ToHashSet();
         foreach (var test in tests.Where(test => test.IsIdle && test.Path.IsDenied))
@@ -78,7 +79,8 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
             return new PathResult { State = PathState.Unused, Cause = "it has no usable entry for the tenant" };
 
         var result = await EndpointTest.CheckAsync(endpoint, path.Tenant, writer, cancel);
-        // No host has sent anything yet, so it is unknown whether any data will lack a tenant.
+        // Do not count the endpoint's demand for a tenant as a failure. No node has a lane for this endpoint yet, so it
+        // is unknown whether any data will lack a tenant.
         if (!_seen.Contains(path.Endpoint) && AnswerText.IsMissingTenant(result.Cause))
             return new PathResult { Cause = "the endpoint needs a tenant, and no host is sending for one" };
         return result;

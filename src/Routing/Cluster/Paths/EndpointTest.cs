@@ -24,7 +24,8 @@ internal static class EndpointTest
 
     public static readonly TimeSpan Within = TimeSpan.FromSeconds(5);
 
-    /// <summary>Whether the failure could be this writer's own, so that another one might deliver.</summary>
+    /// <summary>Whether a push failure may affect only this writer, as a DNS or TLS error can, so that another writer
+    /// might deliver the data.</summary>
     public static bool IsReroutable(FaultKind? failure) => Array.IndexOf(Reroutable, failure) >= 0;
 
     /// <param name="tenant">The tenant as in the lane's key, before the endpoint's default is applied.</param>

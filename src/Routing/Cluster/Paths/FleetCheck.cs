@@ -34,8 +34,9 @@ internal sealed class FleetCheck(
 
     public CheckReport Report => _report;
 
-    /// <summary>A handshake with this writer itself. It queues behind those of the hosts, so waiting for it slows the
-    /// check down on a busy writer, where working paths would otherwise time out.</summary>
+    /// <summary>Makes a test handshake with this writer's own address. The check waits for one after each group of
+    /// nodes. It queues behind the handshakes of the hosts, so the check slows down on a busy writer, where working
+    /// paths would otherwise time out.</summary>
     public Func<CancellationToken, Task<PathResult>> ProbeSelfAsync { get; init; } =
         _ => Task.FromResult(new PathResult());
 

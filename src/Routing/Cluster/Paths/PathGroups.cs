@@ -11,7 +11,8 @@ internal static class PathGroups
     private const int ShownNamesMax = 3;
 
     /// <param name="nameWritersAt">Returns the names of the writers at an address.</param>
-    /// <returns>Hosts before writers. Those with the most failures come first.</returns>
+    /// <returns>The groups of hosts, those with the most failing paths first, and then each writer in order of
+    /// name.</returns>
     public static List<PathGroup> Create(IEnumerable<CheckedNode> nodes, Func<string, string> nameWritersAt)
     {
         var tested = nodes.Where(node => node.Paths is not null).OrderBy(node => node.Name, StringComparer.Ordinal)

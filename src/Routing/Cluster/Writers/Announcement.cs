@@ -1,7 +1,8 @@
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>An offer whose bytes are still on its host. It passes the demand of a slot's stream to the host's call, and
-/// the fetched offer back. Thread-safe.</summary>
+/// <summary>An offer whose bytes are still on its host. It connects the gRPC call that serves the host with the Akka
+/// stream of a slot: the stream signals when it has room for the offer, and the call then fetches the bytes and hands
+/// the offer to the stream. Thread-safe.</summary>
 /// <param name="requestBytes">The uncompressed size of the offer.</param>
 internal sealed class Announcement(int requestBytes)
 {
@@ -10,8 +11,9 @@ internal sealed class Announcement(int requestBytes)
 
     public int RequestBytes => requestBytes;
 
-    /// <summary>Lets the call demand the bytes from the host.</summary>
-    /// <returns>Null when the call has failed or the slot is closed.</returns>
+    /// <summary>Signals that the slot's stream has room for the offer, so that the call requests the bytes from the
+    /// host.</summary>
+    /// <returns>The offer with its bytes. Null when the call has failed or the slot is closed.</returns>
     public Task<Offer?> FetchAsync()
     {
         _demanded.TrySetResult();

@@ -18,8 +18,8 @@ internal static class ClusterChoice
     public static bool AreTogether(Introduction one, Introduction other) =>
         one.Members.Contains(other.Id) && other.Members.Contains(one.Id);
 
-    /// <summary>Whether the two writers list a common member, so that they may see one cluster at different
-    /// times.</summary>
+    /// <summary>Whether the member lists of the two writers have a member in common. If so, both lists may describe the
+    /// same cluster, at different times.</summary>
     public static bool Overlap(Introduction one, Introduction other) => one.Members.Any(other.Members.Contains);
 
     /// <summary>Whether the other writer is in a better cluster, to which this writer has to move.</summary>

@@ -37,9 +37,10 @@ internal enum JoinState
 }
 
 /// <summary>Decides how a writer gets into the one cluster of writers, and stays there. No I/O; one caller.</summary>
-/// <remarks>An actor system tries only one cluster. It answers the heartbeats of every cluster that has ever admitted
-/// it, so a cluster whose welcome was lost would count it for ever, even after it had founded its own. Every state
-/// except <see cref="JoinState.Member"/> has a time limit.</remarks>
+/// <remarks>An actor system tries to join only one cluster, and is replaced before the writer tries another. The reason
+/// is that an actor system answers the heartbeats of every cluster that has ever admitted it. If a cluster's welcome
+/// message was lost, that cluster would keep the writer as a member for ever, even after the writer had founded its
+/// own. Every state except <see cref="JoinState.Member"/> has a time limit.</remarks>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class ClusterJoin
 {
@@ -53,8 +54,9 @@ internal sealed class ClusterJoin
     /// gone.</summary>
     public static readonly TimeSpan DisputeWithin = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long one actor system tries to join. A cluster that has removed it quarantines it, so it can never
-    /// join. The second attempt is longer for slow machines, and still leaves time to recover within 90 s.</summary>
+    /// <summary>How long one actor system tries to join before it is replaced. The limit is needed because a cluster
+    /// quarantines an actor system that it has removed, and never admits it again. Later attempts get more time, for
+    /// slow machines, but a second attempt still leaves time to recover within 90 s.</summary>
     public static readonly Backoff JoinWithin = new(TimeSpan.FromSeconds(25), TimeSpan.FromSeconds(40));
 
     private static readonly Backoff MemberPause = new(TimeSpan.FromMilliseconds(250), PauseMax);

@@ -5,9 +5,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Detects another process with this writer's id. A copy has the original's address among its present or
-/// former addresses, so each writer calls those. A writer that was only moved or restored gets no answer there.
-/// Thread-safe.</summary>
+/// <summary>Detects another process with this writer's id, such as one that runs on a copy of its storage folder. A
+/// copy finds the original's address among its own present or former addresses, so each writer calls these addresses
+/// regularly. If a writer was only moved or restored, no second process answers there. Thread-safe.</summary>
 internal sealed class CopyWatch(TimeProvider time)
 {
     private const int UptimePerPause = 10;

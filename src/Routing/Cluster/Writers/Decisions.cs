@@ -112,8 +112,9 @@ internal sealed class Decisions(TimeProvider time)
         return decision;
     }
 
-    /// <summary>Merges a decision that this writer has just made. A host's record is dated after the expiry of the
-    /// host's group, which can come from a clock that was ahead.</summary>
+    /// <summary>Merges a decision that this writer has just made. A host's record is dated later than the cutoff of its
+    /// group's expiry (see <see cref="HostExpiry"/>). Otherwise a cutoff from a clock that was ahead would void the new
+    /// record at once.</summary>
     public void MergeNew(ClusterDecision decision)
     {
         var expiry = decision.Enrolled is null ? null : Find(HostExpiry.GetSubject(GetGroup(decision)));

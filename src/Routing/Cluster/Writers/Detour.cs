@@ -15,8 +15,8 @@ internal sealed record EndpointPath(string Destination, string Endpoint, string 
     public static EndpointPath Create(SlotKey key) => new(key.Destination, key.Endpoint, key.Tenant);
 }
 
-/// <summary>Decides whether the lanes of one stalled path go to another writer, and when they return. One review
-/// runs at a time.</summary>
+/// <summary>Decides whether the lanes of one endpoint and tenant are rerouted to another writer while this writer
+/// cannot deliver them, and when they return. Calls of <see cref="ReviewAsync"/> must not overlap.</summary>
 /// <seealso href="docs/high-availability.md"/>
 internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peers)
 {
@@ -83,7 +83,8 @@ internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peer
         if (_passesSince is { } since && _time.GetElapsedTime(since) >= Probation.Delay(_moves)) return false;
         var answer = await AskAsync(target, serveFor, cancel);
 
-        // Close the slots again, because a failed relay leaves offers on this writer.
+        // Close this writer's slots for the rerouted lanes again. This writer serves an offer itself when it fails to
+        // relay it to the other writer, so a slot may have been opened since the last review.
         if (answer.State == PathState.Working) intake.Close(path);
 
         // If both writers fail, the endpoint is probably down, so the lanes stay where they are.

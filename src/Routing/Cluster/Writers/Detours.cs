@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Watches the endpoints and tenants for which this writer makes no progress, and serves those that other
-/// writers have rerouted here. It does nothing while offers finish. Thread-safe.</summary>
+/// <summary>Detects the endpoints and tenants for which this writer's deliveries are stalled, so that a
+/// <see cref="Detour"/> can reroute them to another writer. It also tracks those that other writers have rerouted here.
+/// Nothing is tested or rerouted as long as offers keep being delivered. Thread-safe.</summary>
 /// <remarks>A detour only changes where offers are sent. The hosts' leases still keep two writers from pushing the same
 /// offer.</remarks>
 internal sealed class Detours(Intake intake)

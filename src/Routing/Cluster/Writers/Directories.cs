@@ -6,9 +6,9 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Builds the fleet directory for hosts: the addresses of all writers, and opaque names for the endpoints of
-/// all known writers. An endpoint therefore misses no data while the writers are reconfigured or restarted one by one.
-/// Thread-safe.</summary>
+/// <summary>Builds the fleet directory for hosts: the addresses of all writers, and opaque names for their endpoints.
+/// It lists the endpoints of all known writers, not only this one's, so hosts keep queueing data for every endpoint
+/// while the writers are reconfigured or restarted one by one. Thread-safe.</summary>
 /// <param name="hide">Returns the opaque name of an endpoint, from its destination and its real name.</param>
 internal sealed class Directories(Intake intake, KnownWriters known, Func<string, string, string> hide)
 {
@@ -29,7 +29,9 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
 
     public KnownWriters Known => known;
 
-    /// <summary>How this writer's endpoints differ from those of another; null when they do not.</summary>
+    /// <summary>The fault for an endpoint of another writer that this writer lacks, or has with other tenants or
+    /// limits. Null if there is none. A difference in tenants or limits is reported only after
+    /// <see cref="PolicyGrace"/>.</summary>
     public Fault? Disagreement
     {
         get
@@ -113,8 +115,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
 
     private string Hide(KnownEndpoint endpoint) => hide(endpoint.Destination, endpoint.Name);
 
-    /// <summary>Updates the directory. The decisions that it makes trigger it again, so nested and concurrent calls
-    /// only make the first caller repeat the update.</summary>
+    /// <summary>Updates the directory. An update makes cluster decisions, whose events call this method again. So a
+    /// nested or concurrent call returns at once, and the call that is already running repeats the update.</summary>
     private void Refresh()
     {
         if (Interlocked.Increment(ref _refreshes) > 1) return;

@@ -14,9 +14,9 @@ internal static class HostExpiry
 
     public static string GetSubject(int group) => $"expired/{group}";
 
-    /// <summary>Whether an expiry may remove the record. An expiry also covers records that its writer never received,
-    /// as after a long partition, and must not hide a permanent host. A revocation stays too, or the host could enrol
-    /// again with its token file.</summary>
+    /// <summary>Whether an expiry may remove the record. The record of a host that is or was permanent stays, because
+    /// an expiry also voids records that the writer who made it never received, as after a long network partition. A
+    /// revocation stays too, or the host could enrol again with its token file.</summary>
     public static bool IsRemovable(ClusterDecision record) =>
         record.Enrolled is { Lifetime: not HostLifetime.Permanent, WasPermanent: false };
 

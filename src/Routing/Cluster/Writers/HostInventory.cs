@@ -8,9 +8,10 @@ using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 namespace Weir.Routing.Cluster.Writers;
 
 // Not split: the status of a host follows from its record and from the writers that are expected, under one lock.
-/// <summary>The status of every enrolled host. Changes of status are decisions, so every writer stores them. Of the
-/// reports in between, only overdue data is stored. A host that is reporting to this writer is alive, whatever its
-/// record says. Thread-safe.</summary>
+/// <summary>The status of every enrolled host. Changes of status are cluster decisions, so every writer stores them.
+/// While a host keeps running, its reports are not stored, except for the amount of overdue data and the Kubernetes
+/// clusters that it watches. A host that is reporting to this writer is alive, whatever its record says.
+/// Thread-safe.</summary>
 internal sealed class HostInventory : IHostInventory
 {
     /// <summary>How long the record of a retired host is kept: the life of its certificate, plus a month for wrong
@@ -126,7 +127,8 @@ internal sealed class HostInventory : IHostInventory
         ? Describe(decision).Status == HostStatus.Retired
         : _decisions.Find($"writer/{id}")?.Writer.IsForgotten == true;
 
-    /// <summary>Whether the host retired long ago, or enrolled long ago and never reported. It is not listed.</summary>
+    /// <summary>Whether a record is older than <see cref="RetiredRecordLife"/>, and its host is retired or has never
+    /// reported. <see cref="Records"/> omits such a record.</summary>
     public bool IsExpired(ClusterDecision record)
     {
         // Round the cutoff to a whole day, so that each group of hosts gets at most one expiry decision a day.
@@ -297,9 +299,9 @@ internal sealed class HostInventory : IHostInventory
         }
     }
 
-    /// <summary>Retires a host, which acknowledges the loss of its backlog. If it returns, it is listed again.
-    /// </summary>
-    /// <returns>Null if the host is revoked, and so already retired.</returns>
+    /// <summary>Retires a host, which acknowledges the loss of its backlog. If the host returns, it is listed
+    /// again.</summary>
+    /// <returns>Null if the host has no record, or is revoked and so already retired.</returns>
     public ClusterDecision? Forget(string id)
     {
         lock (_gate)
@@ -387,7 +389,8 @@ internal sealed class HostInventory : IHostInventory
         return decision;
     }
 
-    /// <returns>The name of an unreachable writer to which the host may still report; null if there is none.</returns>
+    /// <returns>The name of an unreachable writer to which the host may still report, or the address of another process
+    /// with this writer's id. Null if there is neither.</returns>
     private string? FindLostWriter(HostRecord record, Member? member)
     {
         if (record.Status is HostStatus.Stopped or HostStatus.Retired || Rejected.Contains(record.Id)) return null;

@@ -12,8 +12,9 @@ internal sealed class HostLanes
     private const int OutcomeBytes = 400;
     private const int FragmentBytes = 24;
 
-    /// <summary>How many fragments from before a lane's last outcome are remembered, because a killed host forgets its
-    /// latest acknowledgements. If it offers even older fragments again, it waits for the lease.</summary>
+    /// <summary>How many finished fragments of a lane are remembered in addition to those of its last outcome. A host
+    /// that is killed forgets its latest acknowledgements, and offers these fragments again. If it offers even older
+    /// ones, it has to wait until the earlier lease on them has ended.</summary>
     private const int EarlierFragmentsMax = 64;
 
     private const int SideUploadsMax = 2;
@@ -67,8 +68,8 @@ internal sealed class HostLanes
 
         public ByteGate Uploads => uploads;
 
-        /// <summary>Waits until the lane's previous offer has ended. The offer of a broken call ends at once, or when
-        /// its push does.</summary>
+        /// <summary>Waits until the lane's previous offer has ended. If that offer's call has broken, the offer ends at
+        /// once, or as soon as its push in flight has ended.</summary>
         public async Task AwaitTurnAsync(CancellationToken cancel)
         {
             await turn.EnterAsync(0, cancel);
@@ -82,9 +83,10 @@ internal sealed class HostLanes
                 && proposal.Fragments.Take(last.Finished.Length).Select(NameOf).SequenceEqual(last.Finished)
                 ? Outcome.Parser.ParseFrom(last.Outcome) : null;
 
-        /// <summary>Whether this writer has finished the fragments, so that no other writer has a reason to push them.
-        /// A restarted host may propose them in other groups. Ids cannot serve as a watermark: a backlog that is moved
-        /// into the lane has lower ids.</summary>
+        /// <summary>Whether this writer has already finished all fragments of the proposal, so that no other writer has
+        /// a reason to push them. Each fragment is looked up by itself, because a restarted host may group them into
+        /// offers differently. Comparing with the highest finished id would be wrong: a backlog that is moved into the
+        /// lane has lower ids.</summary>
         public bool HasFinished(Proposal proposal) =>
             Last is { } last && !proposal.Fragments.Select(NameOf).Except(last.Earlier.Concat(last.Finished)).Any();
 

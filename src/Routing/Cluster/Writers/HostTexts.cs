@@ -38,7 +38,8 @@ internal static partial class HostTexts
         if (letter.StatusCode == 0 && letter.Reason == DropReason.IngesterError)
             return "the writer got no response from the endpoint";
         var text = isJoined && !SampleRefusal.IsFixedPhrase(letter.Detail) ? KeepOwn(letter) : letter.Detail;
-        // Keep the key words of the rejection, even from a removed line: the host chooses its remedy by them.
+        // Keep the words that identify the kind of rejection, even if they were in a line about another host's stream
+        // and were removed. The host chooses the remedy that it shows by these words.
         var words = isJoined && text != letter.Detail ? Rejections.FindWords(letter.Detail) : null;
         if (words is not null) text = $"{words}: {text}";
         if (address.Length > 0) text = text.Replace(address, "the endpoint", StringComparison.OrdinalIgnoreCase);
@@ -59,8 +60,8 @@ internal static partial class HostTexts
         }
     }
 
-    /// <summary>Removes the details from a fault. The wording of these answers is part of the protocol, because hosts
-    /// may parse them.</summary>
+    /// <summary>Removes the details from a fault, and replaces the endpoint's response with a fixed text. Do not reword
+    /// these texts: hosts may parse them, so they are part of the protocol.</summary>
     private static Fault Redact(Fault fault, LaneStatus lane)
     {
         if (fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.TenantUnusable)

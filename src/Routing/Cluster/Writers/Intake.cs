@@ -39,7 +39,8 @@ internal sealed class Intake(
 
     public bool IsStopping => _isStopping;
 
-    /// <summary>Id of this node, which is also the host of its own lines.</summary>
+    /// <summary>The id of this node. A writer also offers the lines that it collects itself, as a host with this
+    /// id.</summary>
     public string OwnHost { get; init; } = "";
 
     /// <summary>Returns whether the host with this id is revoked.</summary>
@@ -142,7 +143,8 @@ internal sealed class Intake(
             ? null : Refusals.OfTenant(tenant);
     }
 
-    /// <returns>The address of another writer that owns the slot; null if this writer should serve it.</returns>
+    /// <returns>The address of another writer that owns the slot, or to which its lanes are rerouted. Null if this
+    /// writer should serve the slot.</returns>
     public async ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel)
     {
         if (Detours.FindTarget(key) is { } target) return target;
@@ -159,7 +161,8 @@ internal sealed class Intake(
     public bool IsStoppingFor(Caller host, SlotKey key) =>
         _isStopping && (host.Id != OwnHost || FindEndpoint(key.Destination, key.Endpoint) is null);
 
-    /// <summary>Finds the open slot on this writer, or opens one as a stand-in for its owner.</summary>
+    /// <summary>Finds the open slot on this writer. If there is none, opens a temporary one, although the cluster has
+    /// not placed the slot here.</summary>
     public bool TryServe(
         Caller host, SlotKey key, [NotNullWhen(true)] out Slot? slot, [NotNullWhen(false)] out Refusal? refusal)
     {
@@ -197,7 +200,8 @@ internal sealed class Intake(
         return slot;
     }
 
-    /// <summary>Returns the offers of a path to their hosts. Pushes in flight are finished.</summary>
+    /// <summary>Closes all slots of an endpoint and tenant, which returns their offers to the hosts. Pushes in flight
+    /// are finished.</summary>
     public void Close(EndpointPath path)
     {
         foreach (var slot in OpenSlots().Where(slot => EndpointPath.Create(slot.Key) == path)) slot.Close();

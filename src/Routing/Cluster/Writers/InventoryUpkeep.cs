@@ -2,8 +2,9 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Limits the growth of the inventory: it removes old ledger totals, and later the records of retired hosts.
-/// It also dates the departures that no writer saw.</summary>
+/// <summary>Limits the growth of the host inventory: it removes old ledger totals, and later the records of retired
+/// hosts. If a host is gone but its record still says that it is alive, the upkeep also stores when that was first
+/// noticed.</summary>
 internal sealed class InventoryUpkeep(Decisions decisions, HostInventory inventory, TimeProvider time)
 {
     /// <summary>The interval of the upkeep. It gives a restarted writer time to hear from the others and from its hosts

@@ -77,9 +77,9 @@ internal sealed class KnownWriters
         if (!decision.Writer.Equals(before)) _decisions.Decide(decision);
     }
 
-    /// <summary>Records that this writer stops cleanly, so that no other one reports it as missing. Its endpoints
-    /// still count.</summary>
-    /// <returns>Null if this writer has not announced itself.</returns>
+    /// <summary>Records that this writer stops cleanly, so that no other writer reports it as missing. Its endpoints
+    /// stay in the fleet directory.</summary>
+    /// <returns>Null if this writer has not announced itself, or its stop is already recorded.</returns>
     public ClusterDecision? Leave(bool hasLines = false, ServiceDigest? services = null, long lastLinesAtMs = 0)
     {
         Self.IsExpected = false;
@@ -94,8 +94,8 @@ internal sealed class KnownWriters
         return _decisions.Decide(new() { Writer = left });
     }
 
-    /// <summary>Forgets a writer, so that its endpoints no longer count. If it starts again, it announces them
-    /// again.</summary>
+    /// <summary>Forgets a writer, and lists its endpoints as removed. They leave the fleet directory unless another
+    /// writer has them. If the writer starts again, it announces them again.</summary>
     public void Forget(KnownWriter writer) =>
         Announce(new KnownWriter { Id = writer.Id, Name = writer.Name, IsForgotten = true }, []);
 

@@ -143,8 +143,9 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
     }
 
-    /// <summary>Asks a writer to resend its states on the remaining links. Two writers that dial at the same time have
-    /// two links, and the remaining one takes over the routes.</summary>
+    /// <summary>Asks another writer to resend its own state and those of its hosts, after one link to it has closed.
+    /// Two writers that dial each other at the same time have two links, and the resent states move the routes to the
+    /// link that remains.</summary>
     private void Prompt(string writer)
     {
         lock (_gate)
@@ -181,7 +182,8 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
 
         if (envelope.To.Length > 0 && envelope.To != self)
         {
-            // Forward only between a writer and a host of this one, never between two hosts or two other writers.
+            // Forward a message only from another writer to a host that is connected here, or the other way round.
+            // Never forward between two hosts, or between two other writers.
             lock (_gate)
                 if (_routes.LinkOf(envelope.To) is { } next && next.Peer.IsWriter != link.Peer.IsWriter)
                     next.TryPost(envelope.To, envelope.Message);

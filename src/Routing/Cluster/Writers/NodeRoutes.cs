@@ -15,7 +15,8 @@ internal sealed class Link(Caller peer, long outboxBytesMax)
     /// <summary>The endpoints in a host's own configuration. See <see cref="Directories.For"/>.</summary>
     public IReadOnlyList<string> OwnEndpoints { get; set; } = [];
 
-    /// <summary>When the last state arrived on the link; null if none has.</summary>
+    /// <summary>When a host last sent a state or repeated its hello on this link, for throttling. Null if it has not,
+    /// and always on a link to a writer.</summary>
     public long? ReportedAt { get; set; }
 
     public bool TryPost(string to, ByteString message) =>
@@ -73,7 +74,8 @@ internal sealed class NodeRoutes(TimeProvider time)
         return true;
     }
 
-    /// <returns>A loss message for each node behind the link.</returns>
+    /// <returns>For each node that was reached through the closed link, a goodbye on its behalf that marks it as
+    /// lost.</returns>
     public IReadOnlyList<NodeMessage> LossesOf(Link link)
     {
         var behind = link.Peer.IsWriter ? _routes.Values

@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The fragments that a host has offered, on the writer, from the demand until their outcome. The host keeps
-/// its own copy.</summary>
+/// <summary>A writer's copy of the fragments that a host has offered. It exists from just before the writer requests
+/// their bytes until their outcome is known. The host keeps its own copy.</summary>
 /// <remarks>The slot's lock guards everything except the lease and <see cref="Check"/>.</remarks>
 internal sealed class Offer
 {
@@ -81,8 +81,8 @@ internal sealed class Offer
 
     public OfferProgress Progress { get; }
 
-    /// <summary>The backlog of the host's lane at the time of the proposal. Hosts of 0.6.0 report none, and hosts
-    /// before 0.8.0 do not count their input.</summary>
+    /// <summary>The backlog of the host's lane at the time of the proposal. Hosts of 0.6.0 report no backlog, and hosts
+    /// before 0.8.0 do not report <see cref="SourceBacklog.AddedBytes"/>.</summary>
     public SourceBacklog Backlog =>
         new($"{Host.Id} {Proposal.Destination} {Proposal.Tenant} {Proposal.Partition}",
             Math.Max(Proposal.BacklogBytes, 0), TimeSpan.FromSeconds(Proposal.BacklogSeconds))
@@ -92,10 +92,12 @@ internal sealed class Offer
 
     public WitnessRequest Witness { get; } = new();
 
-    /// <summary>Streams that its host should set aside.</summary>
+    /// <summary>The streams of the offer for which the endpoint keeps answering with status 500. The host should set
+    /// them aside: move each to a lane of its own, so that it does not block the other streams.</summary>
     public IReadOnlyList<string> FailingStreams { get; set; } = [];
 
-    /// <summary>Whether the offer is for a set-aside stream that got status 500 again.</summary>
+    /// <summary>Whether the offer retries a stream that the host has moved to a lane of its own after status 500, and
+    /// the endpoint has answered with 500 again.</summary>
     public bool IsStillFailing { get; set; }
 
     public Task<Outcome> Ended => _ended.Task;
@@ -118,8 +120,9 @@ internal sealed class Offer
 
     public void Revoke() => _isRevoked = true;
 
-    /// <summary>Checks the lease for a further request of a push that has begun. A revocation does not prevent those,
-    /// because the host waits for the outcome or for the end of the lease.</summary>
+    /// <summary>Whether the lease allows another request for a push that is split into several requests and has already
+    /// begun. Only the expiry of the lease forbids that. A revocation does not, because the host waits for the outcome
+    /// or for the end of the lease.</summary>
     public bool TryContinue()
     {
         _hasExpired |= _time.GetElapsedTime(Volatile.Read(ref _leasedAt)) >= OfferLimits.Lease;
@@ -152,8 +155,8 @@ internal sealed class Offer
         return first;
     }
 
-    /// <summary>Notes that no push has reached the later fragments, so that a kill does not put them in doubt.
-    /// </summary>
+    /// <summary>Records as unsent the fragments that no push has included yet. If this writer is killed, the host then
+    /// knows that they cannot have reached the endpoint.</summary>
     public void NoteUnsent()
     {
         if (Proposal.IsInDoubt) return;

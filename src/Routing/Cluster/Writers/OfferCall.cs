@@ -219,7 +219,8 @@ internal sealed class OfferCall(
     private async ValueTask<Refusal?> ReceiveAsync(Offer offer)
     {
         _askedAt = _context.Time.GetTimestamp();
-        // Give no receipts to a relaying writer: it sends its own to the host, or, if older, would not forward them.
+        // Do not offer to confirm each chunk with a receipt if another writer relays the call. That writer sends its
+        // own receipts to the host, or, if it is of an older release, would not forward them.
         await SendAsync(new WriterMessage { Demands = true, GivesReceipts = offer.Proposal.RelayedFor is null });
         var upload = new UploadReader(call, _context.Incarnation, _context.Time);
         var left = offer.Bodies;

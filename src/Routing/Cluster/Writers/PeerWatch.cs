@@ -15,8 +15,8 @@ internal sealed class PeerWatch(KnownWriters known, WriterProbe probe, TimeProvi
     private readonly Signal _changed = new();
     private volatile Fault? _fault;
 
-    /// <summary>The fault for a writer whose address has failed two consecutive tests, which rules out a restart;
-    /// otherwise null.</summary>
+    /// <summary>The fault for a running writer whose address has failed two consecutive tests; null if there is none. A
+    /// single failure is not reported, because that writer may have been restarting.</summary>
     public Fault? Fault => _fault is { } fault && known.IsRunning(fault["id"]) ? fault : null;
 
     public async Task RunAsync(CancellationToken cancel)

@@ -18,8 +18,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 {
     private static readonly PushTurn Interrupted = new(TimeSpan.FromMilliseconds(1));
 
-    /// <summary>The most failing streams that one push is searched for, over all its hosts. Each costs about ten
-    /// requests.</summary>
+    /// <summary>When a push keeps getting status 500, the lane writer searches it for the streams that cause the error.
+    /// This is the most streams that it looks for, over all hosts in the push. Each costs about ten requests.</summary>
     private const int FailingStreamsMax = 10 * SetAsideLimits.StreamsMax;
 
     private readonly Slot _slot;
@@ -32,7 +32,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     private readonly List<Offer> _offers = [];
     private readonly Dictionary<Fragment, Offer> _taken = [];
     private CancellationTokenSource _interruption = new();
-    private int _catchUpBytes; // memory reserved for late lines
+    private int _catchUpBytes; // memory that TryExtend has reserved beyond the batch size
     private int _requests; // requests in flight
     private bool _isInterrupted;
 
@@ -119,8 +119,9 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
-    /// <summary>Stops the lane's writer, but only after the requests in flight have their responses. Between the
-    /// requests of a split push, the writer delays the stop by itself.</summary>
+    /// <summary>Cancels the lane writer's current delivery, but only after the requests in flight have their responses.
+    /// If a push is split into several requests, the lane writer itself decides whether to send the remaining ones
+    /// first.</summary>
     public void Interrupt()
     {
         CancellationTokenSource interruption;
@@ -138,7 +139,8 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         lock (_slot.Gate)
         {
-            // A set-aside stream is pushed last and alone, because it would fail the push of the others.
+            // A stream that its host has set aside, because it keeps getting status 500, is pushed last and alone.
+            // Otherwise it would fail the push of the other offers.
             var first = _offers.Find(offer => !offer.Proposal.IsSetAside) ?? _offers[0];
             var bytes = 0L;
             var isInDoubt = first.IsInDoubt;
@@ -337,8 +339,9 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         if (isInterrupted) Interrupt();
     }
 
-    /// <summary>Adds a fragment of late lines to a push beyond the batch size. Its host must store push progress, or a
-    /// stop would have to wait for the whole large push.</summary>
+    /// <summary>Lets a push exceed the batch size by one more fragment, if that fragment has old lines (see
+    /// <see cref="TakeLimit.LateAfter"/>), and reserves memory for it. The fragment's host must be able to store the
+    /// progress of a push, or a stop would have to wait for the whole large push.</summary>
     private bool TryExtend(Offer offer, Fragment fragment, TakeLimit limit)
     {
         var bytes = fragment.Facts.UncompressedLength;

@@ -3,8 +3,8 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Keeps a writer's <see cref="SuccessHistory"/> among the cluster's decisions. So a spare, a new and a
-/// restored writer all know how an endpoint answers before their first push.</summary>
+/// <summary>Replicates a writer's <see cref="SuccessHistory"/> as cluster decisions. A writer that is idle, new or
+/// restored from a backup then knows before its first push what each endpoint's success response looks like.</summary>
 internal static class SharedSuccesses
 {
     public static void Connect(SuccessHistory history, Decisions decisions)

@@ -72,13 +72,15 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Whether a host may send an offer large enough for several pushes: other offers would still get a pusher
-    /// and memory, and data that a crash leaves in doubt can be looked up.</summary>
+    /// <summary>Whether a host may send an offer that is large enough for several pushes. That requires spare pushers
+    /// and memory for the offers of other hosts. It also requires an endpoint that can be queried, so that data which a
+    /// crash leaves in doubt can be looked up.</summary>
     public bool HasRoom => Endpoint.GetLookup(Key.Tenant) is { IsOn: true }
         && OffersInHand < WriterLimits.PushesMax - 1 && _flowing.IsMostlyFree;
 
-    /// <summary>Uncompressed bytes of late lines that a host may put into its next offer; 0 for no more than usual.
-    /// </summary>
+    /// <summary>How many uncompressed bytes a host may put into its next offer if its lines are old (see
+    /// <see cref="TakeLimit.LateAfter"/>), so that it catches up with fewer requests. 0 if only the usual limit
+    /// applies.</summary>
     public int CatchUpBytes =>
         FragmentKinds.Of(Key.Destination) == FragmentKind.LokiPush && Endpoint.ProvesPushes && _flowing.IsMostlyFree
             ? TakeLimit.CatchUpBytesMax : 0;
@@ -93,7 +95,8 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>The status that explains why the slot has no demand; null while the endpoint accepts pushes.</summary>
+    /// <summary>The lane status that explains why the slot accepts no new offers, such as a pause or a failing
+    /// endpoint. Null if nothing holds up the slot's pushes.</summary>
     public LaneStatus? Trouble
     {
         get
@@ -126,13 +129,15 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Returns an offer's cost against <see cref="FetchCostMax"/>: its uncompressed size, but at least an
-    /// equal share of a batch, and at most a whole batch.</summary>
+    /// <summary>Returns an offer's cost against <see cref="FetchCostMax"/>: its uncompressed size, but at least
+    /// <see cref="BatchBytes"/> divided by <see cref="WriterLimits.OffersMax"/>, and at most
+    /// <see cref="BatchBytes"/>.</summary>
     public int GetFetchCost(Announcement announced) =>
         Math.Clamp(announced.RequestBytes, BatchBytes / WriterLimits.OffersMax, BatchBytes);
 
-    /// <summary>Waits until the stream demands the offer, or the slot is closed. The stream sees no new offers while
-    /// the endpoint is failing or paused. The caller ends with <see cref="Withdraw"/>.</summary>
+    /// <summary>Queues an offer for the slot's Akka stream, and waits until the stream has room for it or the slot is
+    /// closed. While the endpoint is failing or paused, the offer waits before it is queued. The caller must call
+    /// <see cref="Withdraw"/> in the end.</summary>
     public async Task AnnounceAsync(Announcement announced, CancellationToken cancel)
     {
         for (var seen = _changed.Version; !_isClosed && Trouble is not null; seen = _changed.Version)
@@ -156,8 +161,10 @@ internal sealed class Slot
         announced.Complete(null);
     }
 
-    /// <summary>Waits for memory in the writer's budget, which all slots share.</summary>
-    /// <param name="uploads">Limits the reservations of one host: it may never send the bytes.</param>
+    /// <summary>Waits for memory in the endpoint's part of the writer's budget, which all slots of that endpoint
+    /// share.</summary>
+    /// <param name="uploads">Limits how many reservations one host can hold, because a host might never send the
+    /// bytes.</param>
     /// <returns>The offer without its bytes. The caller must later revoke it and exit
     /// <paramref name="uploads"/>.</returns>
     public async Task<Offer> ReserveAsync(Caller host, Proposal proposal, ByteGate uploads, CancellationToken cancel)

@@ -41,7 +41,8 @@ internal sealed class TokenRegistry
         };
     }
 
-    /// <summary>Whether the cluster key that signed a named token no longer counts.</summary>
+    /// <summary>Returns whether a named token is no longer accepted because the cluster key that signed it has been
+    /// rotated.</summary>
     public Func<TokenRecord, bool> IsRotatedOut { get; init; } = _ => false;
 
     public List<TokenRecord> All =>

@@ -19,7 +19,8 @@ internal sealed class WitnessRequest
 
     public void Begin() => (_answer, _isWanted) = (null, true);
 
-    /// <summary>Ignores a witness that was not requested or is too large.</summary>
+    /// <summary>Stores the witness from the host's answer to a heartbeat. A witness that was not requested, is
+    /// malformed or is too large is ignored.</summary>
     public void Answer(Witness? witness)
     {
         if (_isWanted && witness is

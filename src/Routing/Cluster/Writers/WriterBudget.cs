@@ -20,7 +20,8 @@ internal sealed class WriterBudget(long bytes)
         }
     }
 
-    /// <summary>Divides the budget among the given endpoints.</summary>
+    /// <summary>Divides half of the budget equally among the given endpoints. The other half is for stalled
+    /// offers.</summary>
     public void Divide(IReadOnlyCollection<(string Destination, string Endpoint)> endpoints)
     {
         lock (_gate)
@@ -36,8 +37,9 @@ internal sealed class WriterBudget(long bytes)
         lock (_gate) return _flowing[(destination, endpoint)];
     }
 
-    /// <summary>Reserves memory for a large push of late lines. Half of the budget is set aside for stalled offers, and
-    /// this may fill up to half of that. <see cref="EndStall"/> releases it.</summary>
+    /// <summary>Reserves memory for a push that exceeds the batch size to catch up with old lines. The memory comes
+    /// from the half of the budget that is for stalled offers, and the reservation fails if that half would be more
+    /// than half full. <see cref="EndStall"/> releases it.</summary>
     public bool TryReserveCatchUp(int more) => TryAdd(more, bytes / 4);
 
     public bool TryStall(int more) => TryAdd(more, bytes / 2);

@@ -3,9 +3,9 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>Timeouts and size limits that only writers use.</summary>
 internal static class WriterLimits
 {
-    /// <summary>The maximum compressed size of all offers that a writer holds. Half is for flowing offers, in equal
-    /// parts for the endpoints. The other half is for offers whose endpoint accepts nothing or whose upload is
-    /// slow.</summary>
+    /// <summary>The maximum compressed size of all offers that a writer holds. Half is for offers that are making
+    /// progress, in equal parts for the endpoints. The other half is for offers whose endpoint accepts nothing or whose
+    /// upload is slow.</summary>
     public const long BudgetBytes = 256L << 20;
 
     /// <summary>The maximum number of concurrent pushes per writer actor. With 16 slots, a tenant has 64 pushes of 1

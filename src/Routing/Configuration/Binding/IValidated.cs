@@ -4,7 +4,9 @@ namespace Weir.Routing.Configuration.Binding;
 public interface IValidated
 {
     /// <summary>Reports every rule that the filled record breaks. It is not called if one of the record's own
-    /// attributes has an error.</summary>
+    /// attributes has an error, or has a value that is still unknown, such as another component's export during <c>weir
+    /// validate</c>. Unknown values of arguments marked with <see cref="UnreadAttribute"/> do not prevent the
+    /// call.</summary>
     void Validate(OptionProblems problems);
 }
 

@@ -10,8 +10,9 @@ namespace Weir.Routing.Configuration.Binding;
 /// language.</summary>
 public static class ProgramValues
 {
-    /// <summary>Converts strings, numbers, booleans, durations, sizes, secrets, lists and maps to values of the
-    /// language. Any other object becomes a capsule.</summary>
+    /// <summary>Converts null, strings, numbers, booleans, durations, sizes, enums, secrets, lists and maps to values
+    /// of the language. A <see cref="Value"/> is returned unchanged. Any other object becomes a capsule, an opaque
+    /// value that wraps it.</summary>
     public static Value ToValue(object? item) => item switch
     {
         null => NullValue.Instance,

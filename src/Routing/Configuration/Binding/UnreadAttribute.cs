@@ -1,6 +1,7 @@
 namespace Weir.Routing.Configuration.Binding;
 
-/// <summary>Marks an argument that its record's validation does not read. The record is then validated even if the
-/// value is unknown, as another component's export is in <c>weir validate</c>.</summary>
+/// <summary>Marks an argument that its record's <see cref="IValidated.Validate"/> does not read. Normally a record is
+/// not validated while one of its values is unknown, such as another component's export during <c>weir validate</c>. An
+/// unknown value of this argument does not prevent the validation.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class UnreadAttribute : Attribute;

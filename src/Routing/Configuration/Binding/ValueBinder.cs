@@ -15,7 +15,8 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
 
     /// <summary>Converts a value to the given type.</summary>
     /// <param name="syntax">The expression that produced the value, for the location of errors.</param>
-    /// <param name="result">Null for null, for an unknown value, and when false is returned.</param>
+    /// <param name="result">The converted value. The value <c>null</c> becomes the type's zero value, such as "", 0 or
+    /// an empty list. Null for an unknown value, and when false is returned.</param>
     /// <returns>False if the value cannot be converted. The error has been reported.</returns>
     public bool TryBind(Value value, Type type, ExpressionSyntax syntax, out object? result)
     {

@@ -47,8 +47,8 @@ internal sealed partial class RedactedSource(SourceFile source)
         var text = source.Text[start..end];
         var visible = ShowLine(place.Line) + Show(start, end - start);
         message = Quoted().Replace(message, quote => ShowQuote(quote.Value, text, start, visible));
-        // Mask repeated words, but not ordinary ones such as "file": a gap in a known sentence would reveal the
-        // password.
+        // Mask the words of the secret that the message repeats, but not ordinary words such as "file". If the password
+        // were "file", masking that word in a well-known message would reveal the password.
         var words = Word().Matches(text).Select(word => word.Value).ToHashSet();
         return Word().Replace(message, word =>
         {

@@ -35,8 +35,9 @@ public sealed class SourceFile
     /// <summary>The whole text without byte order mark.</summary>
     public string Text { get; }
 
-    /// <summary>A message with the first line that had invalid UTF-8, and the remedy; null if there is none. Damaged
-    /// text must not be written back to the file.</summary>
+    /// <summary>A message with the number of the first line that had invalid UTF-8, and the remedy; null if the file
+    /// had none. Such a text must not be written back to the file, because decoding has replaced the invalid
+    /// bytes.</summary>
     public string? Damage => IsGarbled
         ? $"line {LineOf(Text.IndexOf(Replacement, StringComparison.Ordinal))} {NoUtf8}; {SaveAsUtf8}" : null;
 
