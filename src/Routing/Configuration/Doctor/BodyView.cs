@@ -82,7 +82,8 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
     public SourcePlace PlaceOf(string argument, string field) =>
         FindField(argument, field)?.NamePlace ?? PlaceOf(argument);
 
-    /// <summary>Whether output masks some of the field's value. The first call runs the redactor.</summary>
+    /// <summary>Whether Weir masks any part of this field's value as a secret when it shows the configuration. The
+    /// field belongs to a map argument. The first call for a file runs the redactor on that file.</summary>
     public bool IsHidden(string argument, string field)
     {
         var place = FindField(argument, field)?.Value.Place ?? PlaceOf(argument);

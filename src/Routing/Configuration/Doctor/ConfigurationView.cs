@@ -12,7 +12,7 @@ internal sealed class ConfigurationView
 
     private ConfigurationView(IReadOnlyList<ComponentView> components) => Components = components;
 
-    /// <summary>The components and settings blocks, in file order.</summary>
+    /// <summary>The components and settings blocks, in the order in which the loader lists them.</summary>
     public IReadOnlyList<ComponentView> Components { get; }
 
     /// <summary>All blocks of the configuration, including nested ones.</summary>
@@ -22,8 +22,9 @@ internal sealed class ConfigurationView
     public IEnumerable<ComponentView> Named(string name) => Components.Where(component => component.Name == name);
 
     /// <param name="blocks">The blocks that the loader has understood.</param>
-    /// <param name="written">The parsed files. They may have further blocks that use exports: unsupported ones, and
-    /// those whose components are not known before they run.</param>
+    /// <param name="written">The parsed files. They may have further blocks that refer to exports, such as unsupported
+    /// blocks and <c>foreach</c> blocks. A component that such a block refers to is marked as
+    /// <see cref="ComponentView.IsMentioned"/>.</param>
     public static ConfigurationView Of(IReadOnlyList<ConfiguredBlock> blocks, IReadOnlyList<SyntaxTree> written)
     {
         var components = new Dictionary<string, ComponentView>(StringComparer.Ordinal);

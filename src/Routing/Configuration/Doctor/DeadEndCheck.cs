@@ -52,8 +52,9 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
                     : "add endpoint { url = \"http://HOST:9090/api/v1/write\" }");
     }
 
-    /// <summary>Returns the remedy for a component that nothing feeds. A file does not show whether it is a writer's,
-    /// and removing a writer's destination stops its hosts.</summary>
+    /// <summary>Returns the remedy for a component that nothing feeds. If the node's role is unknown, the remedy does
+    /// not suggest removing a destination: the file may be a writer's, whose hosts need that destination to deliver
+    /// their data.</summary>
     private string GetRemedyForUnused(ComponentView component)
     {
         var connect = TakesTelemetry(component.Name)

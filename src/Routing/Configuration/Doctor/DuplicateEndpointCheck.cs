@@ -5,7 +5,9 @@ internal sealed class DuplicateEndpointCheck : IConfigurationCheck
 {
     public void Examine(ConfigurationView configuration, Findings findings)
     {
-        // Keyed by the origin of the lines: each source, and the loki.write itself for two endpoints in one component.
+        // The key includes the origin of the lines, because two endpoints only duplicate lines if they share one. Each
+        // source is an origin, and so is the loki.write itself, which finds duplicates within one component even if it
+        // has no source.
         var seen = new Dictionary<(object From, string Url, string Tenant, string Labels), BodyView>();
         foreach (var write in configuration.Named("loki.write"))
         {

@@ -3,8 +3,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Finds sources with an empty <c>targets</c> or <c>forward_to</c>. That is a mistake whatever else
-/// runs.</summary>
+/// <summary>Finds sources with an empty <c>targets</c> or <c>forward_to</c>. Unlike <see cref="DeadEndCheck"/>, this
+/// check does not depend on the node's role in a fleet.</summary>
 internal sealed class EmptySourceCheck : IConfigurationCheck
 {
     public const string Receivers = "add a receiver, such as loki.write.NAME.receiver";

@@ -23,7 +23,8 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         var removedSomewhere = RemovedBy(configuration.Bodies);
         foreach (var component in configuration.Components)
         {
-            // A label that a rule sets can go to any pipeline, which may remove it again.
+            // A label that a stage removes again creates no streams. For a loki.process, only its own stages count. For
+            // other components, all stages count, because a label that their rules set can reach any pipeline.
             var removed = component.Name == "loki.process" ? RemovedBy(component.Body.All) : removedSomewhere;
             var extracted = ExtractedNames.Of(component.Body);
             foreach (var body in component.Body.All) Examine(component, body, extracted, removed, findings);
@@ -77,14 +78,16 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         {
             var source = string.IsNullOrEmpty(given) ? label : given;
             var place = body.PlaceOf("values", label);
-            // Only a severity or a word such as "message" is assumed to be meant as a constant. Any other source may be
-            // a label that the lines already have.
+            // In values = {level = "error"}, the author probably meant the constant "error", but stage.labels reads it
+            // as the name of an extracted value. Assume this mistake only for a severity or a word such as "message",
+            // because any other name may be a label that the lines already have.
             var isText = source != label && RiskyLabels.IsText(source);
             var isConstant = isText && !extracted.MayHold(source);
             var reason = FindReason(label, source, removed);
             if (!isConstant && reason is null) continue;
 
-            // Mask a secret value here: the diagnostic only masks text at its own location, the label's name.
+            // The finding quotes the source, so mask it here if it is secret. A diagnostic only masks text at its own
+            // location, which is the label's name and not its value.
             if (source != label && body.IsHidden("values", label)) source = DisplayUrl.Mask;
             if (!isConstant) ReportLabel(label, source, reason!, place, findings);
             else

@@ -18,7 +18,7 @@ internal sealed class PushPathCheck : IConfigurationCheck
             if (!HttpAddress.TryParse(endpoint.Text("url"), out var url, out _)
                 || HttpAddress.PlaceholderOf(url) is not null
                 || url.AbsolutePath.TrimEnd('/').EndsWith("/push", StringComparison.Ordinal)) continue;
-            // Omit the user and password that the URL may contain.
+            // The hint shows only the scheme and server, because the URL may contain a user and a password.
             var server = url.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
             if (url.AbsolutePath.EndsWith(WritePath, StringComparison.Ordinal))
                 findings.Add(Code, endpoint.PlaceOf("url"),

@@ -17,8 +17,9 @@ internal sealed class TenantEndpointsCheck : IConfigurationCheck
             var namesTenants = endpoints.Select(GetTenant).Where(id => id.Length > 0).Distinct().Count() > 1;
             var hasLogins = endpoints.Where(one => DescribeCredentials(one).Any())
                 .CountBy(one => one.Text("url")).Any(url => url.Key.Length > 0 && url.Value > 1);
-            // A destination without sources is a writer's, whose hosts may set tenants. Only several logins at one
-            // URL are suspicious there: copies to two servers often have different tenants.
+            // A destination that nothing feeds is taken to be a writer's, whose hosts may set tenants. Report it only
+            // if several endpoints with credentials have the same URL. Different tenant ids alone are no evidence
+            // there, because a copy to a second server often uses another tenant.
             var isWrong = SetsTenants(write) ? namesTenants || hasLogins : write.FedBy.Count == 0 && hasLogins;
             if (!isWrong) continue;
             findings.Add("endpoint-per-tenant", endpoints[1].Header,

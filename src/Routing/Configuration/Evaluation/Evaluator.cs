@@ -137,7 +137,9 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
         if (function is UnknownValue) return function;
         if (function is not FunctionValue callable)
             return Fail(call.Function.Place, $"expected a function before \"(\", got {function.TypeName}");
-        // In coalesce, skip unset environment variables, unless the last argument is one and all others are empty.
+        // While a configuration is only checked, an unset environment variable is an unknown value. coalesce skips such
+        // arguments, so that a default applies. If the last argument is an unset variable and no other argument has a
+        // value, there is no default, and the result stays unknown.
         if (callable.Name == StandardLibrary.Coalescing && arguments.Count > 0
             && (!IsUnset(arguments[^1])
                 || arguments.Exists(value => !IsUnset(value) && !ValueEquality.IsEmpty(value))))

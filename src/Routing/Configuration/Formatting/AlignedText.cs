@@ -31,7 +31,8 @@ internal sealed class AlignedText
         _keptTo = 0;
     }
 
-    /// <param name="endsColumns">Whether what follows is aligned with nothing above it.</param>
+    /// <param name="endsColumns">Whether all columns end with this line, so that later lines are aligned independently
+    /// of the lines so far.</param>
     public void EndLine(bool endsColumns)
     {
         EndCell();

@@ -5,8 +5,9 @@ using Weir.Routing.Configuration.Syntax;
 namespace Weir.Routing.Configuration.Formatting;
 
 /// <summary>Formats a file like <c>alloy fmt</c>: tabs, aligned equals signs and trailing comments, and at most one
-/// blank line in a row. The only tokens that it changes are commas at the ends of lists and lines, and the quotes of
-/// names. Comments and raw strings are kept. Formatting is idempotent.</summary>
+/// blank line in a row. Apart from whitespace, it only adds or removes commas at the ends of lists and lines, drops
+/// empty labels, and turns <c>#</c> comments into <c>//</c> comments. The content of comments and raw strings is kept,
+/// except for carriage returns. Formatting is idempotent.</summary>
 public static class Formatter
 {
     // The limit on formatting passes. Several can be needed, because a comment after a call's last argument moves one

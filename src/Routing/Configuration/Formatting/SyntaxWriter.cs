@@ -23,8 +23,9 @@ internal sealed class SyntaxWriter
         _writer = new LayoutWriter(_source, [.. tree.Tokens.Where(token => token.Kind == TokenKind.Comment)]);
     }
 
-    /// <param name="placesAll">If false, behaves like <c>alloy fmt</c>: parentheses and names after a dot are assumed
-    /// to follow the previous token directly, so a comment in between moves after them.</param>
+    /// <param name="placesAll">Whether every token is written with its position in the source, so that each comment
+    /// stays between the same tokens. If false, behaves like <c>alloy fmt</c>: parentheses and names after a dot are
+    /// assumed to follow the previous token directly, so a comment in between moves after them.</param>
     public static string Write(SyntaxTree tree, bool placesAll)
     {
         var writer = new SyntaxWriter(tree, placesAll);

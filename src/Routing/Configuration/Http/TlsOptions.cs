@@ -68,7 +68,8 @@ public sealed record TlsOptions : IValidated
     /// <summary>Whether the system's certificate authorities are trusted in addition to the configured ones.</summary>
     public bool TrustsSystemToo { get; init; }
 
-    /// <summary>Whether a client certificate is configured.</summary>
+    /// <summary>Whether a certificate is configured: a client certificate for outgoing connections, or the server
+    /// certificate for a listener.</summary>
     public bool HasCertificate => CertificatePem.Length > 0 || CertificateFile.Length > 0;
 
     /// <inheritdoc/>

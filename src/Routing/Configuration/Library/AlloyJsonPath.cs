@@ -29,7 +29,8 @@ internal sealed class AlloyJsonPath
 
     internal static AlloyJsonPath Of(List<IStep> steps) => new(steps);
 
-    /// <summary>All matches, in document order.</summary>
+    /// <summary>Returns all matches in the order in which the path selects them. For example, <c>$[2,0]</c> returns
+    /// element 2 before element 0.</summary>
     public IReadOnlyList<Value> Select(Value document)
     {
         IEnumerable<Value> found = [document];

@@ -6,9 +6,11 @@ using YamlDotNet.Core.Events;
 
 namespace Weir.Routing.Configuration.Library;
 
-/// <summary>Parses YAML into values. Plain scalars follow the core schema of YAML 1.2.</summary>
+/// <summary>Parses YAML into values. A plain scalar becomes null, a boolean, or a decimal or hexadecimal number as in
+/// the core schema of YAML 1.2. Any other scalar is a string, including <c>0o17</c> and <c>.inf</c>.</summary>
 /// <remarks>It is used for <c>encoding.from_yaml</c> and for data files, such as targets and tenants. It builds no
-/// intermediate tree, and has no limit on the number of values. By default, the last of two equal keys wins.</remarks>
+/// intermediate tree, and does not limit the number of values, except for those that aliases add. By default, the last
+/// of two equal keys wins.</remarks>
 internal static class AlloyYaml
 {
     /// <exception cref="FunctionException">The text is not valid YAML. The message gives the position, but not the
@@ -130,8 +132,9 @@ internal static class AlloyYaml
             return new ObjectValue(fields);
         }
 
-        /// <summary>Returns the fields for a merge key. The maps are reversed, because the first merged map must win,
-        /// and the last duplicate field does.</summary>
+        /// <summary>Returns the fields that a merge key (<c>&lt;&lt;</c>) adds; null unless its value is a map or a
+        /// list of maps. A list is reversed, because YAML gives precedence to its first map, while
+        /// <see cref="ObjectValue"/> keeps the last of two fields with the same name.</summary>
         private static IEnumerable<KeyValuePair<string, Value>>? Merged(Value value) => value switch
         {
             ObjectValue map => map.Fields,

@@ -34,7 +34,7 @@ internal static class StringFunctions
     {
         var (text, old) = (Arguments.Text(arguments, 0), Arguments.Text(arguments, 1));
         var by = Arguments.Text(arguments, 2);
-        // As in Go, an empty text is found before every character and at the end.
+        // As in Go, an empty search string matches before every character and at the end of the text.
         return new StringValue(old.Length == 0
             ? by + string.Concat(Characters(text).Select(character => character + by))
             : text.Replace(old, by, StringComparison.Ordinal));

@@ -111,7 +111,9 @@ internal static partial class YamlCharacters
             var match = TabOrInvisible().Match(text, from);
             if (!match.Success || match.Index >= last) break;
             if (IsRepairedBy(text, match.Index, end)) return match.Index;
-            // Fall back to the first odd indentation: its test repair can fail, because the intended width is unknown.
+            // Remember the first tab or invisible character that is used as indentation, and return it if no repair
+            // removes the error. Replacing it with one space may not fix the line, because the intended width is
+            // unknown.
             if (indenting < 0 && IsIndentation(text, match.Index)) indenting = match.Index;
             from = GetLineEnd(text, match.Index);
         }

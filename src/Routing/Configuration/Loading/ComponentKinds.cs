@@ -12,7 +12,7 @@ internal static class ComponentKinds
     /// all receivers of OpenTelemetry and Faro, also those that Weir lacks.</summary>
     public static bool IsInput(string name)
     {
-        // their data is from this node
+        // These two receivers take data from other components of this node, not from outside.
         if (name is "otelcol.receiver.loki" or "otelcol.receiver.prometheus") return false;
         return IsSource(name) || name == "faro.receiver"
             || name.StartsWith("otelcol.receiver.", StringComparison.Ordinal);

@@ -32,8 +32,9 @@ public sealed class ConfigurationLoader(
     /// <param name="trees">The parsed files, in the order in which their errors are listed.</param>
     /// <param name="diagnostics">Receives the errors, including those of the parser.</param>
     /// <param name="exportsOf">Returns the exports of a component that is already running, and null for others.</param>
-    /// <param name="understood">All blocks with known names, including those with errors and those in templates without
-    /// items.</param>
+    /// <param name="understood">The components and settings blocks that would run, including those with errors in their
+    /// arguments, followed by the blocks in <c>foreach</c> templates without items. It is set even if the result is
+    /// null.</param>
     /// <returns>Null if there is an error.</returns>
     public LoadedConfiguration? Load(
         IReadOnlyList<SyntaxTree> trees, DiagnosticBag diagnostics, Func<string, object?> exportsOf,

@@ -27,14 +27,16 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
     /// of a file.</summary>
     public Module? Outer { get; init; }
 
-    /// <summary>The module that instantiated this one; null for the configuration itself.</summary>
+    /// <summary>The module that instantiated this one; null for the configuration itself, and for a configuration from
+    /// a server.</summary>
     public Module? Parent { get; init; }
 
     /// <summary>The block that instantiates the module, with its arguments; null unless it is a custom
     /// component.</summary>
     public BlockSyntax? Call { get; init; }
 
-    /// <summary>Null unless it is an item of a <c>foreach</c>.</summary>
+    /// <summary>The loop variable with its item; null unless this module is an instance of a <c>foreach</c>
+    /// template.</summary>
     public LoopVariable? Variable { get; init; }
 
     /// <summary>Whether the module is only instantiated to find errors. Its components never run.</summary>

@@ -13,7 +13,8 @@ internal enum ModuleKind : byte
     /// <summary>The body of a <c>declare</c> block.</summary>
     Declaration,
 
-    /// <summary>The files that an <c>import</c> block names: declarations only.</summary>
+    /// <summary>The files that an <c>import</c> block names. They may contain only <c>declare</c> and <c>import</c>
+    /// blocks.</summary>
     Import,
 
     /// <summary>The <c>template</c> of a <c>foreach</c> block. It can refer to the enclosing module.</summary>

@@ -15,7 +15,8 @@ internal sealed class ModuleWalk(LoadContext load)
 
     private List<ConfiguredBlock> _examined = [];
 
-    /// <summary>The blocks that will run, in file order.</summary>
+    /// <summary>The blocks that will run. For each module, its imports come first, then its own blocks in file order,
+    /// and then the blocks of its custom components and <c>foreach</c> items.</summary>
     public List<ConfiguredBlock> Blocks { get; } = [];
 
     /// <summary>The blocks in templates whose collection is empty or not known yet.</summary>

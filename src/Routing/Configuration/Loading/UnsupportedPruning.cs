@@ -34,8 +34,8 @@ internal sealed record PruningPlace(
 }
 
 /// <summary>Removes the Alloy blocks that Weir does not support from a configuration, together with the blocks that
-/// depend on them. A reference in a list is only dropped. A component with any other reference to such a block, or with
-/// a list that loses all its elements, is disabled too.</summary>
+/// depend on them. If a list such as <c>forward_to</c> refers to a removed block, only that element is dropped. A
+/// component is removed too if such a list becomes empty, or if it refers to a removed block outside a list.</summary>
 /// <param name="load">The catalog, and the exports of the components that are already running.</param>
 /// <param name="diagnostics">Receives a warning for everything that is removed.</param>
 /// <param name="place">The module context of the bodies.</param>
@@ -57,10 +57,10 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
     // The imports and declarations in scope. Their custom components may have the same name as an Alloy component.
     private readonly HashSet<string> _declared = new(place.Declared, StringComparer.Ordinal);
 
-    // The exports that each custom component has lost, by the component's name.
+    // For each custom component, by its name: the exports that were removed because they depend on a removed block.
     private readonly Dictionary<string, List<string>> _lostExports = new(StringComparer.Ordinal);
 
-    // The lost exports of the instances of those components, as id.export.
+    // The removed exports of each instance of a custom component, as id.export.
     private readonly HashSet<string> _missing = new(StringComparer.Ordinal);
 
     /// <summary>The removed blocks, in order of discovery.</summary>
@@ -104,7 +104,8 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         && (block.Name == ModuleBlocks.Declare
             || block.Name.StartsWith(ModuleBlocks.ImportPrefix, StringComparison.Ordinal));
 
-    // Only finds the lost exports. The module's own blocks are removed and reported when it is instantiated.
+    // Finds the exports that pruning removes from the custom components of an imported module. It reports nothing: the
+    // module's own blocks are removed and reported when the module is instantiated.
     private void FindLostExports(BlockSyntax import, IReadOnlyList<BodySyntax> bodies)
     {
         var scratch = load.Scratch;
@@ -120,7 +121,8 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         foreach (var (name, lost) in inside._lostExports) _lostExports[$"{import.Label!.Text}.{name}"] = lost;
     }
 
-    // Modules are pruned first, because their users must lose the same exports.
+    // Prunes the bodies of declare and foreach blocks. This is done first, because it can remove exports that other
+    // blocks refer to.
     private BodySyntax PruneModules(BodySyntax body, IReadOnlyList<BlockSyntax> around) => new(body.Place,
     [
         .. body.Statements.Select(statement => statement is BlockSyntax block ? PruneModule(block, around) : statement),
@@ -131,7 +133,8 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
         if (block.Name == ModuleBlocks.Declare)
         {
             var name = block.Label?.Text ?? "";
-            // One instance represents all, because they import the same modules.
+            // The ids of the imports inside a declaration begin with the id of an instance. Use the first instance,
+            // because all instances import the same modules.
             var made = around.FirstOrDefault(other => other.Name == name);
             return PruneInside(block, name, made is null ? block.Name + "." + name : ConfiguredBlock.IdOf(made));
         }
@@ -225,7 +228,8 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
                 statements.Add(ReferenceEquals(value, attribute.Value) ? attribute
                     : new AttributeSyntax(attribute.Name, attribute.NamePlace, value));
             }
-            // A settings block keeps running without the argument, so that logging still logs.
+            // Disable a component that needs a removed block. A settings block such as logging only loses the argument,
+            // and still applies.
             else if (!load.Catalog.TryFind(owner.Name, out var description) || description.IsComponent)
             {
                 Disable(owner, attribute.Value.Place,

@@ -19,7 +19,9 @@ internal sealed class BlockOrigins
     /// <param name="text">The converted text.</param>
     public BlockOrigins(IReadOnlyList<AlloyBlock> written, SourceFile text) => Add(written, Parser.Parse(text).Body);
 
-    /// <returns>The location in the Promtail file; null if the text does not come from a single field.</returns>
+    /// <returns>The location of the key or value with the same text in the Promtail section that the block was
+    /// converted from, or else the location of that section. Null if the converted location is in no block with a known
+    /// origin.</returns>
     public SourcePlace? Find(SourcePlace converted)
     {
         var at = _blocks.FindLastIndex(

@@ -53,7 +53,8 @@ internal enum FieldKind : byte
     /// <summary>A map whose fields go directly into the enclosing block.</summary>
     Inline,
 
-    /// <summary>A field that the table does not convert. It is accepted with any value.</summary>
+    /// <summary>A field that is accepted with any value, and that <c>Section.Copy</c> skips without a warning. Either
+    /// it is not needed, or other code converts it.</summary>
     Needless,
 
     /// <summary>A field that has no equivalent but matters little, and so only gets a warning.</summary>

@@ -105,7 +105,8 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         return address;
     }
 
-    /// <returns>The host to listen on; "" for all addresses.</returns>
+    /// <returns>The host to listen on; "" if the file sets none, or sets a host name other than localhost, which gets a
+    /// warning.</returns>
     private string ListenHost(Section server)
     {
         var host = server.Text("http_listen_address") ?? "";

@@ -5,11 +5,11 @@ namespace Weir.Routing.Configuration.Promtail;
 
 /// <summary>The result of converting a Promtail file.</summary>
 /// <param name="AlloyText">The equivalent configuration in Alloy syntax, formatted.</param>
-/// <param name="ListenAddress">The <c>host:port</c> on which Promtail served <c>/ready</c> and <c>/metrics</c>, without
-/// the host for all addresses. It is "" if the server was disabled, and null if the file does not set it. In Weir this
-/// is a command-line flag.</param>
+/// <param name="ListenAddress">The <c>host:port</c> on which Promtail served <c>/ready</c> and <c>/metrics</c>, or
+/// <c>:port</c> if it listened on all addresses. It is "" if the server was disabled, and null if the file does not set
+/// it. In Weir this is a command-line flag.</param>
 /// <param name="PositionsFile">Where Promtail kept its positions.</param>
-/// <param name="Masked">The file as it was written, without passwords and the like.</param>
+/// <param name="Masked">The Promtail file for display: without comments, and with its secrets masked.</param>
 public sealed record PromtailConversion(
     string AlloyText, string? ListenAddress, string PositionsFile, string Masked)
 {

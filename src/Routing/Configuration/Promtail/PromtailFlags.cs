@@ -4,9 +4,10 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Promtail;
 
 /// <summary>Promtail's command-line flags, which supplement or override its file.</summary>
-/// <remarks>As in Promtail, <c>-client.url</c> and similar flags are defaults for the <c>client</c> section. Without
-/// that section, they add a client to those of the file. In Weir they also complete a client without a URL. The labels
-/// apply to all clients, but the file's labels win. The other flags override the file.</remarks>
+/// <remarks>As in Promtail, <c>-client.url</c> and the other client flags are defaults for the <c>client</c> section.
+/// In Weir they also complete an entry of <c>clients</c> that has no URL. If the file has neither, <c>-client.url</c>
+/// adds a client to those of the file. The labels of <c>-client.external-labels</c> apply to all clients, but a
+/// client's own labels win. All other flags override the file.</remarks>
 /// <param name="values">The flags' values by their names, which are among <see cref="Names"/>.</param>
 public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
 {

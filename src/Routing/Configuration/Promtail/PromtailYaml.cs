@@ -133,7 +133,7 @@ internal sealed partial class PromtailYaml
             AliasOutcome.Followed => known.Node,
             AliasOutcome.TooDeep => throw TooDeep(place),
             AliasOutcome.TooLarge => throw new LimitException(place, $"the file's {_anchors.TooLarge}"),
-            // The name is not quoted: it may be a password that begins with *.
+            // The message omits the alias's name, because it may be a password that begins with *.
             _ => throw new YamlException(alias.Start, alias.End, "there is no anchor for this alias"),
         };
     }

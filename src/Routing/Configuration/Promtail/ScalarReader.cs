@@ -12,7 +12,8 @@ internal static partial class ScalarReader
     // Octal numbers must have fewer digits than this, because 21 digits fill the 63 bits of a positive long.
     private const int OctalDigitsMax = 22;
 
-    // A duration without a unit is read as nanoseconds from this number on (1 ms), and as seconds below it.
+    // In a field of kind Duration, a number without a unit means nanoseconds if it is at least this large (1 ms), and
+    // seconds otherwise. In a LongDuration, it always means seconds.
     private const long NanosecondsMin = 1_000_000;
 
     /// <summary>Parses a scalar, and converts it to an Alloy expression.</summary>

@@ -93,7 +93,7 @@ internal sealed partial class Section
                 return TextListMap(field, entry);
         }
         if (TextOf(entry.Value, field.Name) is not { } text) return null;
-        // A quoted variable that is not set leaves an empty text.
+        // Use the default for an empty word or duration. It results from "${NAME}" if the variable is not set.
         if (text.Length == 0 && field is { Kind: FieldKind.Word or FieldKind.Duration, Default: not null }) return null;
         WarnOfBareDuration(field, entry.Value, text);
         if (!ScalarReader.TryRead(field, text, out var expression, out var canonical, out var problem))

@@ -42,7 +42,8 @@ internal static class ServerFields
         },
     ];
 
-    /// <summary>The fields of Promtail's own server, other than those that the converter reads by name.</summary>
+    /// <summary>The fields of Promtail's own server that have no equivalent in Alloy syntax.
+    /// <see cref="FileConverter"/> reads the listen address, port, TLS settings and path prefix separately.</summary>
     public static readonly IReadOnlyList<Field> Main =
     [
         new("disable", Missed) { Hint = AdminHint, Default = "false" },

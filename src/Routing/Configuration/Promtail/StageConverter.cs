@@ -185,7 +185,8 @@ internal static class StageConverter
         block.Set("values", Literal.Map([.. sources]));
     }
 
-    // Keeps a label that differs from the extracted value of the same name, as Promtail does.
+    // Converts the stage structured_metadata. As in Promtail, the extracted value becomes the metadata, and a label of
+    // the same name stays if it has a different value. Alloy's stage would use the label and remove it.
     private static void ConvertMetadata(Section section, AlloyBlock block)
     {
         ConvertNames(section, block);

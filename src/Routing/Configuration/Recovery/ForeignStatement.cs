@@ -104,7 +104,8 @@ internal sealed record ForeignStatement(
         known.Block == block
         && (known.Name == statement.Name || (known.Name == Any && !IsKnown(statement))));
 
-    // Checks the arguments of the blocks with a "*" entry. A similar name is a typo, and is reported as one.
+    // Whether a "*" entry does not apply to the statement: it is a block, or its name is or resembles a real argument
+    // of those stages. A similar name is a typo, and is later reported as one.
     private static bool IsKnown(StatementSyntax statement) => statement is not AttributeSyntax
         || Suggestion.Closest(statement.Name, ["values", "source_type", "regex", "keep_differing_labels"]) is not null;
 }

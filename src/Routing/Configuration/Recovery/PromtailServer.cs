@@ -53,8 +53,9 @@ internal static class PromtailServer
                     + $":{(port.Length == 0 ? "80" : port)}", code);
     }
 
-    /// <summary>Whether a <c>server</c> block asks for Alloy's default port on all addresses. No other address is
-    /// followed, because clients that use the default, 127.0.0.1:12345, must still reach the node.</summary>
+    /// <summary>Whether a <c>server</c> block asks for Alloy's default port on all addresses, 0.0.0.0:12345. Weir
+    /// ignores any other address in that block, because clients that use the default, 127.0.0.1:12345, must still reach
+    /// the node.</summary>
     public static bool OpensDefaultPort(IEnumerable<SyntaxTree> trees) =>
         trees.SelectMany(tree => tree.Body.Statements).OfType<BlockSyntax>()
             .Any(block => block.Name == "server" && OpensDefaultPort(block));

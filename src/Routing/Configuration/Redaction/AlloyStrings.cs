@@ -74,7 +74,8 @@ internal sealed partial class AlloyStrings(MarkedText text, int? nesting)
         }
 
         pieces.Add(new Piece(template[from..], format.Offset + from));
-        // Arguments without a simple verb are treated as a URL fragment, which is hidden.
+        // If an argument has no %s, %d or %v in the format, its position in the URL is unknown. Append it as a URL
+        // fragment ("#0"), so that it is hidden.
         foreach (var argument in arguments.Skip(used)) pieces.Add(new Piece("#0", 0, argument));
         return pieces;
     }

@@ -111,8 +111,8 @@ internal sealed partial class AlloyValues(
             return;
         }
 
-        // Show a variable's name, which is often the mistake. A lower-case one is hidden: it can be the password
-        // itself.
+        // Show the name in sys.env("NAME") even in a secret option, because a wrong name is a common mistake. Unless
+        // the option is a URL, the name must be in upper case: any other text can be the password itself.
         var isVariable = name == "env" && first is not null
             && (scope.Kind == OptionKind.Url || VariableName().IsMatch(first.Place.Text));
         if (name == "env" && call.Arguments is [IdentifierSyntax bare] && VariableName().IsMatch($"\"{bare.Name}\"")

@@ -20,8 +20,9 @@ internal readonly record struct Scope(string Name, OptionKind Kind)
     public bool IsSecret => Kind >= OptionKind.Header;
 }
 
-/// <summary>The kind of every option and block of one syntax. A name in the wrong block, as after a missing brace,
-/// gets the strictest kind that it has anywhere.</summary>
+/// <summary>Gives the <see cref="OptionKind"/> of every option and block, which decides how much of its value is shown.
+/// Alloy syntax and YAML each have their own schema. A name in the wrong block, as after a missing brace, gets the
+/// strictest kind that it has anywhere.</summary>
 internal sealed partial class DisplaySchema
 {
     /// <summary>Stands for any block, or for any name in a block.</summary>
@@ -114,7 +115,8 @@ internal sealed partial class DisplaySchema
         var elsewhere = _strictest.GetValueOrDefault(name, OptionKind.Unknown);
         if (isNested && _blocks.GetValueOrDefault(name) == OptionKind.Block) return OptionKind.Block;
         if (isNested && OptionKinds.ClassifyMap(name) != OptionKind.Plain) return OptionKinds.ClassifyMap(name);
-        // Wrong indentation can put a header among labels, whose names have no hyphen.
+        // Treat a name such as X-Api-Key in a plain map as an HTTP header. Label names have no hyphen, so wrong
+        // indentation has probably put a header among the labels.
         if (parent.Kind == OptionKind.Plain && HeaderName().IsMatch(name))
             return OptionKinds.ClassifyEntry(OptionKind.Headers, name);
         if (parent.IsReadable)

@@ -39,7 +39,8 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
 
         var scope = _open.TryPeek(out var block) ? block.Scope : outer;
         var reading = Read(line, indent, scope);
-        // If this line has its URL, the lines below do not continue it, so hide them like unknown values.
+        // If this line sets a URL option and already has the value, the lines nested below it are not part of the URL.
+        // Hide them like the values of unknown options.
         var hasUrl = reading.Inner.Kind == OptionKind.Url && !ValueBelow().IsMatch(line, reading.Readable);
         OpenBlocks(line, indent, hasUrl ? new Scope("", OptionKind.Unknown) : reading.Inner);
         if (tryParse?.Invoke(scope) == true) return;

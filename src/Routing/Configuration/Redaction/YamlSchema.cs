@@ -3,7 +3,9 @@ using Weir.Routing.Configuration.Promtail;
 
 namespace Weir.Routing.Configuration.Redaction;
 
-/// <summary>The schema of all YAML that Weir reads. A Promtail field has the same kind at any indentation.</summary>
+/// <summary>Builds the schema that decides which values of a YAML text are hidden. It covers Promtail files, rule
+/// files, pipeline tests, tenants files and blackbox modules. A Promtail field has the same <see cref="OptionKind"/> at
+/// any indentation.</summary>
 internal static class YamlSchema
 {
     // Names of blocks that the readers look up directly, so they are in no table of fields.
