@@ -6,7 +6,8 @@ namespace Weir.Routing.Configuration.Syntax;
 
 /// <summary>An expression.</summary>
 /// <param name="place">The expression's location.</param>
-/// <param name="height">The height of the expression tree; at most <see cref="Parser.NestingMax"/>.</param>
+/// <param name="height">The height of the expression tree. A height above <see cref="Parser.NestingMax"/> is a syntax
+/// error.</param>
 public abstract class ExpressionSyntax(SourcePlace place, int height)
 {
     /// <summary>The expression's location in the file.</summary>

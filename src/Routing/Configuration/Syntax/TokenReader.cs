@@ -118,7 +118,7 @@ public abstract class TokenReader
     {
         TokenKind.EndOfFile => "the end of the file",
         TokenKind.Terminator => "the end of the line",
-        // A very long name is not quoted, because it may be part of a private key.
+        // A very long name is left out of the message, because it may be part of a private key.
         TokenKind.Identifier when token.Length > 32 => "a long name",
         TokenKind.Identifier => $"name {TextOf(token)}",
         TokenKind.Number or TokenKind.Float => $"number {Shorten(TextOf(token))}",

@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Values;
 
-/// <summary>A number: a signed or unsigned 64-bit integer, or a double. Whole results stay whole where they
-/// fit.</summary>
+/// <summary>A number: a signed or unsigned 64-bit integer, or a double. Arithmetic on integers gives an integer, unless
+/// the result does not fit into 64 bits.</summary>
 public sealed class NumberValue : Value
 {
     private readonly double _float;

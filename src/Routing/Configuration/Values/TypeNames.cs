@@ -24,7 +24,8 @@ public static class TypeNames
         if (ValueTypes.MapElement(type) is { } value) return $"map({Of(value)})";
         if (ValueTypes.ListElement(type) is { } element) return $"list({Of(element)})";
         if (TextConversion.IsTextual(type)) return "string";
-        // A capsule is named after the interface through which other components use it.
+        // Any other type is an opaque object (a capsule). It is named after the interface through which other
+        // components use it.
         Type[] roles = type.IsInterface ? [type] : [.. type.GetInterfaces().Where(IsOurs)];
         foreach (var known in roles)
             if (known.GetCustomAttribute<TypeNameAttribute>() is { } named) return named.Name;

@@ -99,7 +99,7 @@ public sealed class SecretValue(string text) : Value
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.Secret;
 
-    /// <summary>The text itself. Only the component that authenticates with it may read it.</summary>
+    /// <summary>Returns the secret's text. Do not put it into a log or an error message.</summary>
     public string Reveal() => text;
 }
 

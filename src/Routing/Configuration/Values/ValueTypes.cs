@@ -13,7 +13,8 @@ internal static class ValueTypes
 
     public static bool IsNumber(Type type) => Numbers.Contains(type);
 
-    /// <summary>The element type of an array or read-only list, or null.</summary>
+    /// <summary>The element type of an array or another generic collection. Null for any other type, including a string
+    /// and a map with string keys.</summary>
     public static Type? ListElement(Type type)
     {
         if (type.IsArray) return type.GetElementType();
@@ -27,7 +28,7 @@ internal static class ValueTypes
     public static bool TakesArray(Type type) => ListElement(type) is { } element
         && type.IsAssignableFrom(element.MakeArrayType());
 
-    /// <summary>The value type of a read-only dictionary with text keys, or null.</summary>
+    /// <summary>The value type of a dictionary with string keys; null for any other type.</summary>
     public static Type? MapElement(Type type)
     {
         var arguments = (Implemented(type, typeof(IReadOnlyDictionary<,>)) ?? Implemented(type, typeof(IDictionary<,>)))

@@ -33,7 +33,8 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
     /// timestamps.</summary>
     public bool ShowsAllStored => _showsAllStored;
 
-    /// <summary>Why a query has failed; "" if none has.</summary>
+    /// <summary>Why a query of the audited tenant has failed; "" if none has. Failed queries of the endpoint's former
+    /// tenants are not recorded here.</summary>
     public string Problem => _problem;
 
     public static IEnumerable<CountQuery> PlanCounts(IEnumerable<AuditedHour> all)
@@ -91,8 +92,8 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
 
     /// <summary>Reads the lines of an hour page by page. The endpoint returns only one copy of a duplicated
     /// line.</summary>
-    /// <param name="stored">The sums to add the lines to. They are empty, or already have the count of
-    /// <see cref="SentHour.Head"/>, whose lines are then not read.</param>
+    /// <param name="stored">The sums to add the lines to. They are usually empty. If they already have the endpoint's
+    /// count of the older lines (<see cref="SentHour.Head"/>), reading starts after those lines.</param>
     /// <param name="isGrowing">True if the hour still receives lines. Reading then stops after the last line that can
     /// be compared with the sent lines.</param>
     /// <param name="formerTenants">Tenants that are read in addition to the current one.</param>

@@ -32,7 +32,8 @@ internal readonly record struct HourVerdict(HourOutcome Outcome, long Lines)
     public bool IsCountOnly { get; init; }
 }
 
-/// <summary>Compares one hour of a stream. It passes only on equality, so no surplus offsets a loss. Pure.</summary>
+/// <summary>Compares the sent and the stored lines of one stream and hour. The hour passes only if they are equal.
+/// Having more lines than were sent is no pass, because the extra lines could hide a loss. Pure.</summary>
 /// <seealso href="docs/reference/ledger.md"/>
 internal static class AuditRules
 {

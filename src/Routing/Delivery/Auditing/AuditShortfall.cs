@@ -77,8 +77,9 @@ internal sealed record AuditShortfall(
         finding.Keys.SelectMany(key => letters[key]).Where(count => !finding.OtherEndpoints.Contains(count.Endpoint))
             .Sum(count => count.Lines);
 
-    /// <summary>Counts the lines that audits expect but that were not delivered. Drops with other reasons happen before
-    /// a line is counted for audits.</summary>
+    /// <summary>Counts the lines that an audit expects at the endpoint but that were not delivered. Of the dropped
+    /// lines, these are the ones that were too old or in a full backlog. All other drops happen before a line is
+    /// counted for audits.</summary>
     private static long CountUndelivered(LedgerBalance row) =>
         row.Waiting.Lines + row.HandedOver.Lines + row.Discarded.Lines
         + row.Dropped.Where(drop => drop.Reason is DropReason.BacklogFull or DropReason.TooOld).Sum(drop => drop.Lines);

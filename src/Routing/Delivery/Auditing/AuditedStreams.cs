@@ -44,7 +44,8 @@ internal static class AuditedStreams
             var exclusions = string.Concat(labelNames.Except(names.Labels.Keys).Select(name => $",{name}=\"\""));
             if (!withService.Contains(Format(names))) return new AuditedStream(names, exclusions);
 
-            // Loki gives this stream a service_name too, so only its value tells the streams apart.
+            // Another sent stream has the same labels plus service_name. Loki adds a service_name to this stream too,
+            // so the selector has to tell the two apart by that label's value.
             var values = LokiLabels.ListServiceNames(names.Labels.Values).Distinct().Select(RegexLiteral.Of);
             var pattern = StreamSelectors.Quote($"({string.Join('|', values)})?");
             return new AuditedStream(names, $"{exclusions},{LokiLabels.ServiceName}=~{pattern}");

@@ -122,7 +122,8 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         var lacking = verdict.Outcome == HourOutcome.Shortfall ? verdict.Lines : 0;
         var hiddenUntil = lacking == 0 ? null : observer.FindHiddenUntil(hour);
 
-        // Report no duplicates while Loki may hide lines: lines that it counted and then hid would look like them.
+        // Report no duplicates while Loki may hide stored lines from queries. A line that Loki first counted and then
+        // did not return would look like a duplicate.
         return new AuditFinding(
             destination, endpoint.Host, endpoint.ResolveTenant(tenant), hour.Key.Labels,
             UnixNanoseconds.ToTime(hour.Sent.Start), hour.Sent.All.Lines, lacking,

@@ -13,8 +13,9 @@ internal sealed record EndpointCoverage(
 {
     private const long HourMs = 3_600_000;
 
-    /// <summary>A node that started at most this long before the auditing node is assumed to have had no earlier
-    /// writer.</summary>
+    /// <summary>How far apart the nodes of a new fleet may start. If a node joined at most this long before
+    /// <see cref="RecordedSinceMs"/>, the audit assumes that no earlier writer delivered its lines to another
+    /// endpoint.</summary>
     public long StartSpreadMs { get; init; }
 
     /// <summary>Whether each writer reaches a different server at the endpoint's address, so that each server has only

@@ -16,11 +16,12 @@ internal sealed record EndpointLook(IReadOnlyDictionary<HourKey, HourObservation
 internal sealed class EndpointObserver(
     AuditReader reader, AuditScope scope, EndpointCoverage? coverage, TimeProvider time)
 {
-    /// <summary>If <see cref="SentHour.Head"/> has more lines, it is only counted, so that a busy stream costs a few
-    /// queries whatever its rate.</summary>
+    /// <summary>If the older lines of an hour (<see cref="SentHour.Head"/>) exceed this number, they are normally
+    /// counted instead of read. A busy stream then costs a few queries, whatever its rate.</summary>
     private const int HeadLinesMax = 5000;
 
-    /// <summary>An hour with more lines is read in full only if the user asks for it.</summary>
+    /// <summary>An hour with more lines is not read in full, unless the user passes <c>--lines</c> or the lines may be
+    /// stored under a former tenant of the endpoint.</summary>
     private const int LinesMax = 500_000;
 
     public async Task<EndpointLook> LookAsync(IReadOnlyList<AuditedHour> hours, CancellationToken cancel)

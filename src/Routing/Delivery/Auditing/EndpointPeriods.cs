@@ -13,7 +13,8 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
     private readonly Dictionary<string, long> _firstMs = periods.GroupBy(one => one.Scope.Destination)
         .ToDictionary(same => same.Key, same => same.Min(one => one.SinceMs));
 
-    /// <summary>Follows an endpoint back through its changes, as long as the same server received the lane.</summary>
+    /// <summary>Finds since when the endpoint's server has received a tenant's lines without interruption, and which
+    /// other <c>tenant_id</c> values the endpoint had in that time.</summary>
     /// <param name="tenant">The tenant of the lines; empty for the endpoint's default tenant.</param>
     public EndpointCoverage GetCoverage(string destination, EndpointSettings endpoint, string tenant)
     {

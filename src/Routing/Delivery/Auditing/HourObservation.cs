@@ -2,8 +2,9 @@ namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>The responses of the endpoint and the nodes about one hour of one stream, in one round of queries.
 /// Immutable.</summary>
-/// <remarks>Lines keep arriving, so the order of the queries matters: the count, its growth, the lines, the recount,
-/// and the growth again.</remarks>
+/// <remarks>Lines keep arriving, so the order of the queries matters. First the endpoint counts the hour, and the nodes
+/// report how many lines they have added. If necessary, the endpoint then returns the lines and counts them again, and
+/// the nodes report once more.</remarks>
 /// <param name="Counted">The endpoint's count of the whole hour, which includes duplicates.</param>
 /// <param name="GrowthAtCount">The lines that the nodes had added to the hour, measured after the endpoint's
 /// count.</param>

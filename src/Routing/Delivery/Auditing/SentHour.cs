@@ -35,9 +35,10 @@ internal sealed record NodeHour(string Node, string Tenant, string Labels, Count
 internal readonly record struct Growth(long Lines, long InWindow, long InHead);
 
 /// <summary>The combined counts of all nodes for one stream and hour, at one moment. Immutable.</summary>
-/// <remarks>If one node sends the stream in order, these lines are the first ones at the endpoint. Otherwise later
-/// lines mix with the newest of them, and only the head can be compared. The head is all lines except those of the last
-/// ten-second slot.</remarks>
+/// <remarks>More lines can reach the endpoint while the audit runs. If one node sends the stream in order, they sort
+/// after the counted lines. Otherwise they mix with the newest counted lines, and only the older ones, called the head,
+/// can be compared. Time is divided into ten-second slots, and the head is all counted lines before the slot of the
+/// newest one.</remarks>
 internal sealed class SentHour
 {
     private readonly Dictionary<(string Node, string Tenant, string Labels), NodeHour> _nodes;

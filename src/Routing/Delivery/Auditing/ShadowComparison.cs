@@ -110,8 +110,9 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         AddRest(labels, lacking, stored, partners.Count > 0, findings);
     }
 
-    /// <summary>Adds a finding, or merges it into an equal one. Lines that were read with different delays are found in
-    /// separate groups.</summary>
+    /// <summary>Adds a finding, or adds its line count to an earlier finding with the same difference. One difference
+    /// can be found several times, because each search finds only the lines that were read with about the same
+    /// delay.</summary>
     private static void Add(List<ShadowFinding> findings, ShadowFinding found)
     {
         var same = findings.FindIndex(one =>
@@ -170,7 +171,8 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         return alone;
     }
 
-    /// <summary>Looks for a line under each label of its stream, and in other time zones.</summary>
+    /// <summary>Searches the endpoint for a missing line: in every stream that shares a label with the line's stream,
+    /// and up to 15 hours from its timestamp, in case that was parsed in another time zone.</summary>
     private async ValueTask<(DoubtfulStream Stream, long Timestamp)?> FindAsync(
         DoubtfulStream stream, ShadowEntry entry, CancellationToken cancel)
     {

@@ -4,7 +4,8 @@ namespace Weir.Routing.Delivery.Auditing;
 /// endpoint.</summary>
 public enum ShadowDifference : byte
 {
-    /// <summary>The endpoint has these lines nowhere.</summary>
+    /// <summary>The lines were not found at the endpoint. Only a few of them are searched for in other streams and at
+    /// other times.</summary>
     Lacking,
 
     /// <summary>The endpoint has the lines with other labels.</summary>

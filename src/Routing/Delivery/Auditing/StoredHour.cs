@@ -3,8 +3,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>Sums the lines that an endpoint shows of a stream and hour, over each window that can be compared with
-/// what was sent. Lines are added in the order of their timestamps, and are not kept. Immutable.</summary>
+/// <summary>Counts and hashes the lines that an endpoint returns for one stream and hour, separately for each range
+/// that can be compared with the sent lines. Lines are added in the order of their timestamps, and are not kept.
+/// Immutable.</summary>
 internal readonly record struct StoredHour(SentHour Sent)
 {
     public LineSum All { get; private init; }

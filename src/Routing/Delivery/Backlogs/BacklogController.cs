@@ -30,7 +30,8 @@ internal sealed class BacklogController(
 
     public IReadOnlyList<string> GetBlockedSources(LaneKey lane) => _blocked.Get(lane);
 
-    /// <summary>Runs a change while no runner can start, and then moves the backlogs to match the routes.</summary>
+    /// <summary>Runs a change, and then moves the backlogs to match the routes. Meanwhile no lane gets a new runner,
+    /// except to discard its backlog.</summary>
     /// <exception cref="IOException">The disk failed or is full. The change itself is in effect.</exception>
     public async ValueTask RerouteAsync(Func<ValueTask> change, CancellationToken cancel)
     {
@@ -209,8 +210,8 @@ internal sealed class BacklogController(
         var affected = actions.SelectMany(action => action.Affected).ToHashSet();
         var groups = affected.Select(lane => lane.Whole).ToHashSet();
 
-        // Also stop lanes that wait for an affected lane of their endpoint and tenant. While it is rebuilt, it would
-        // look empty to them.
+        // Also stop the lanes of the same endpoint and tenant that may have to wait for an affected lane, such as side
+        // lanes. The affected lane looks empty while it is rebuilt, so they would overtake it.
         await lanes.StopAsync(lane =>
             affected.Contains(lane) || (PartitionNumber.HasBarrier(lane.Partition) && groups.Contains(lane.Whole)));
 
@@ -230,8 +231,9 @@ internal sealed class BacklogController(
             }
         }, cancel, afterAcknowledgements: true);
 
-        // Returns the last moved fragment that newer data may have overtaken. Fragments in doubt always count: they
-        // were pushed to another URL, so that push cannot explain a rejection by this endpoint.
+        // Returns the id of the last moved fragment that may reach the new endpoint after newer data, or 0. Fragments
+        // in doubt are always included: their earlier push went to another URL, so a rejection by the new endpoint does
+        // not mean that it already has them.
         long GetOvertakenTo(LaneBacklog backlog)
         {
             if (!successors.Contains(backlog.Lane.Whole)) return 0;

@@ -73,8 +73,8 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
 
     /// <summary>Returns when the lanes of a key have room for a batch.</summary>
     /// <remarks>If another destination already has the batch, that destination's fragment cannot be committed before
-    /// this one, so waiting now would delay its whole lane. The source then waits before its next batch
-    /// instead.</remarks>
+    /// this one, so waiting now would delay its whole lane. The source then waits before its next batch instead, unless
+    /// more than a quarter of the spool's reserve is already used.</remarks>
     /// <returns>Whether the caller had to wait.</returns>
     public async ValueTask<bool> PassAsync(IBatch batch, FragmentKey key, CancellationToken cancel)
     {

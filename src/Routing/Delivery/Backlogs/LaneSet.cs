@@ -148,7 +148,8 @@ internal sealed class LaneSet(
     {
         lock (_gate)
         {
-            // A lane that waits for earlier lanes counts as making progress while those do.
+            // A lane that waits for older fragments of other lanes counts as making progress only if each of those
+            // lanes makes progress or is empty.
             return _lanes.Values.Any(lane => lane.Key.Destination == destination && Moves(lane) && (!lane.IsAtBarrier
                 || lane.Group.ListAhead(lane.Key.Partition).All(one => Moves(one) || one.IsEmpty)));
         }
@@ -269,7 +270,8 @@ internal sealed class LaneSet(
     /// <summary>Stops the runners of some lanes, and waits until they have ended.</summary>
     public ValueTask StopAsync(Func<LaneKey, bool> which) => StopRunnersAsync((lane, _) => which(lane));
 
-    /// <summary>Stops the runners that no longer match the route of the fleet.</summary>
+    /// <summary>Stops each lane writer whose lane must now be forwarded to the fleet, and each forwarder whose lane no
+    /// longer is.</summary>
     public ValueTask StopMisroutedAsync() => StopRunnersAsync((lane, runner) =>
         runner is not (LaneDiscarder or LaneMover) && fleet!.Forwards(lane) != (runner.Endpoint is null));
 
@@ -290,7 +292,8 @@ internal sealed class LaneSet(
         context.Events.Metrics.RemoveSeries("component_id", "host", gone.Select(one => (id, one.Host)).ToHashSet());
     }
 
-    /// <summary>Discards the backlog of those lanes that have no runner. Cancellation keeps the rest.</summary>
+    /// <summary>Discards the backlogs of the selected lanes that have no runner. If it is cancelled, the fragments that
+    /// were not discarded yet stay in the spool.</summary>
     /// <returns>The number of discarded entries.</returns>
     public async ValueTask<long> DiscardAsync(Func<LaneKey, bool> which, CancellationToken cancel)
     {
@@ -300,7 +303,7 @@ internal sealed class LaneSet(
             foreach (var lane in _lanes.Values)
             {
                 if (lane.IsEmpty || _running.ContainsKey(lane.Key) || !which(lane.Key)) continue;
-                if (Stale.Contains(lane.Key)) continue; // its endpoint may still exist after the reload
+                if (Stale.Contains(lane.Key)) continue; // may lack a runner only until it is reloaded
                 Start(lane, discarding[lane] = new LaneDiscarder(lane, context));
             }
         }
@@ -333,7 +336,8 @@ internal sealed class LaneSet(
         return endpoint is null ? default : Reconciliation.FindPresentAsync(lane, endpoint, lines, context, cancel);
     }
 
-    /// <summary>Stops counting a dead letter as rejected, because it is being resent.</summary>
+    /// <summary>Stops counting the entries of a dead letter as rejected, because they are being resent or were found at
+    /// the endpoint.</summary>
     public void NoteResent(RefusedLetter letter)
     {
         lock (_gate) _lanes.GetValueOrDefault(letter.Lane)?.Refusals.TakeBack(letter);
@@ -414,8 +418,9 @@ internal sealed class LaneSet(
 
     private LaneSnapshot Capture(Lane lane, EndpointRoute route)
     {
-        // A forwarder learns of a pause only when it makes an offer. A lane that waits for other lanes makes none, so
-        // it counts as running if any lane of its endpoint and tenant is.
+        // A forwarder learns whether its lane is paused only from a writer's answer to an offer. A lane that waits for
+        // older fragments of other lanes makes no offer, so it counts as running if another lane of its endpoint and
+        // tenant is running.
         var isRunning = PartitionNumber.HasBarrier(lane.Key.Partition)
             ? lane.Group.Lanes.Any(other => !other.Key.IsSetAside && IsRunning(other)) : IsRunning(lane);
         return new(GetStatus(lane), route, lane.CanDrop, isRunning)
@@ -466,7 +471,8 @@ internal sealed class LaneSet(
         _loggedOrphans.Remove(lane.Key);
     }
 
-    /// <returns>Null if the lane's endpoint is not configured.</returns>
+    /// <returns>Null if the lane's endpoint is not configured, unless the fleet forwards the lane or a load balancer
+    /// moves it to other backends.</returns>
     private LaneRunner? CreateRunner(Lane lane, DestinationSettings settings)
     {
         var seeded = new Random(random.Next());

@@ -14,7 +14,7 @@ internal sealed class ShardLayouts(ISourcePositions positions, LaneSet lanes)
     private const string RecordKey = "shards 1";
     private const int Changed = 0;
 
-    private readonly Dictionary<string, int> _plainShards = []; // the shard count of layout 0, by destination
+    private readonly Dictionary<string, int> _plainShards = []; // layout 0's shard count by destination, or Changed
 
     public DestinationSettings Apply(string destination, DestinationSettings settings)
     {

@@ -106,8 +106,8 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
         ReplacedId = original.Id, Account = original.Account, Streams = CountStreams(original),
     };
 
-    /// <summary>Returns the partition of the shared lane. The new tenant has neither set these streams aside nor given
-    /// them a side lane.</summary>
+    /// <summary>Returns the partition of the shared lane, even for a fragment from a side lane or from the lane of a
+    /// stream that kept failing (a set-aside lane). Under the new tenant, the streams have no such lanes.</summary>
     private static int GetSharedPartition(LaneKey lane) =>
         lane.IsSetAside ? lane.Origin.Partition : PartitionNumber.WithSide(lane.Partition, 0);
 

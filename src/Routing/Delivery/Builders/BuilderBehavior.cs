@@ -31,7 +31,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     private const double LargeWaitPart = 0.1;
     private const double AfterLargeWaitPart = 0.4;
 
-    // Alignment with the tick shortens a wait of this many ticks by a quarter at most.
+    // AlignGap changes only gaps of at least this many ReadTick intervals, so that it shortens a gap by a quarter at
+    // most.
     private const int AlignedTicksMin = 4;
 
     private readonly FragmentKey _key;
@@ -122,15 +123,17 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         var wait = limits.BatchWait * waitPart;
         var gather = GatherWait < wait ? GatherWait : wait;
         var left = gather - time.GetElapsedTime(_awaitedAt ?? _openedAt);
-        // The gap between fragments does not apply while a sender waits, or to the first fragment.
+        // Two fragments are normally sealed at least "wait" apart. That minimum gap does not apply to the first
+        // fragment, or while a sender waits for the commit.
         if (_awaitedAt is not null || _sealedAt is null) return left;
         var sealedAt = _sealedAt.Value;
         var leftOfGap = AlignGap(wait, sealedAt) - time.GetElapsedTime(sealedAt);
         return leftOfGap > left ? leftOfGap : left;
     }
 
-    /// <summary>Shortens the gap between fragments so that it ends just after a read tick, if connections are being
-    /// read at ticks. Waiting until shortly before the next tick would add latency but no lines.</summary>
+    /// <summary>Shortens the minimum gap between two fragments so that it ends just after a <see cref="ReadTick"/>, at
+    /// which the node wakes its paused readers together. Their lines arrive at ticks, so waiting until shortly before
+    /// the next tick would add latency but no lines. The gap is unchanged while these readers have no data.</summary>
     private TimeSpan AlignGap(TimeSpan gap, long sealedAt)
     {
         if (gap < AlignedTicksMin * ReadTick.Interval || _tick.IsQuiet) return gap;

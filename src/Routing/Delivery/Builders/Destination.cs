@@ -16,7 +16,8 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>The settings that builders of a destination need.</summary>
-/// <param name="Endpoints">Endpoints that fragments are for; in a cluster only a placeholder.</param>
+/// <param name="Endpoints">The endpoints that new fragments are stored for. If the fleet pushes the fragments, this is
+/// a single placeholder name.</param>
 internal sealed record DestinationLimits(
     IReadOnlyList<string> Endpoints, int BatchBytes, TimeSpan BatchWait, int StreamsMax, int EntriesMax);
 
@@ -58,7 +59,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     /// change.</summary>
     public CardinalityGuard? Guard => Volatile.Read(ref _guard);
 
-    /// <summary>Which samples the endpoints get: one view when all get the same.</summary>
+    /// <summary>The endpoints, grouped by the samples that they get. There is one view for all endpoints if they get
+    /// the same samples, and otherwise one view for each endpoint.</summary>
     public IReadOnlyList<EndpointView> Views
     {
         get
@@ -75,8 +77,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     public bool IsStopped => Volatile.Read(ref _isStopped);
 
-    /// <summary>Whether sources must wait, because there is neither an endpoint nor a cluster that could have
-    /// one.</summary>
+    /// <summary>Whether sources must wait, because there is neither an endpoint nor a cluster that could have one. A
+    /// load balancer without backends does not make them wait: it stores its records in the spool.</summary>
     public bool IsHeld
     {
         get
@@ -141,7 +143,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         Hold(names.Length == 0 && settings.Router is null);
     }
 
-    /// <summary>Waits until the destination has an endpoint, unless the batch's source must not wait for it.</summary>
+    /// <summary>Waits until the destination has an endpoint. If the batch's source also feeds another destination that
+    /// has an endpoint, the batch is dropped instead, so that the source keeps reading.</summary>
     /// <returns>False if the batch was counted as dropped. The caller still owns it.</returns>
     /// <exception cref="ChannelClosedException">The destination is stopped.</exception>
     public async ValueTask<bool> AwaitEndpointAsync(IBatch batch, CancellationToken cancel)
@@ -261,8 +264,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     public Metric Changed(string tenant, CardinalityAction action) =>
         context.CardinalityEvents.CardinalityChanged(id, tenant, action);
 
-    /// <summary>Counts entries that were sent without their tenant, because there are more than
-    /// <see cref="DestinationSettings.TenantsMax"/>.</summary>
+    /// <summary>Counts entries whose tenant was not admitted, because the destination already has
+    /// <see cref="DestinationSettings.TenantsMax"/> tenants.</summary>
     public void TenantsRefused(int entries) =>
         context.LaneEvents.TenantsRefused(id, Settings.TenantsMax, entries);
 

@@ -106,9 +106,9 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         _places = null;
     }
 
-    /// <summary>Gives each entry its final labels, and stores the index of its stream as a preliminary
-    /// target.</summary>
-    /// <returns>Number of entries without a builder.</returns>
+    /// <summary>Gives each entry its final labels, and stores the index of its stream in <see cref="_targetOf"/>.
+    /// <see cref="AssignTargets"/> later replaces that with the index of the stream's builder.</summary>
+    /// <returns>The number of entries that are dropped because they have no labels.</returns>
     private int AssignStreams(LogBatch batch)
     {
         InvalidateStaleRoutes(((IBatch)batch).Source);
@@ -243,7 +243,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
     private int GetOrAddTarget(LaneBuilder builder)
     {
-        // There is one target for each tenant in the batch, so nearly always just one.
+        // There is one target for each tenant, partition and side lane in the batch, so usually just one.
         if (_targets.Count > 0)
         {
             if (ReferenceEquals(_targets[0], builder)) return 0;

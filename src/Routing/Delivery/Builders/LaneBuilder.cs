@@ -85,7 +85,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     /// <summary>Tracks which metric metadata was sent recently.</summary>
     public SentMetadata Metadata { get; }
 
-    /// <summary>Whether the builder was retired for being idle. It then has nothing left to seal.</summary>
+    /// <summary>Whether the builder was retired for being idle. It then accepts no more batches, and its destination
+    /// stops it.</summary>
     public bool IsRetired => Volatile.Read(ref _isRetired);
 
     /// <summary>Appends a small batch on the caller's thread and takes ownership of it, if the actor has no other batch
@@ -142,8 +143,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         }
     }
 
-    /// <summary>Retires the builder if it has received no batch for this long. All its fragments are sealed by
-    /// then.</summary>
+    /// <summary>Retires the builder if it has received no batch for this long. The caller must then stop it, which
+    /// seals any fragment that is still open.</summary>
     public bool TryRetire(TimeSpan idle)
     {
         lock (_use) return _isRetired = _posting == 0 && _time.GetElapsedTime(_usedAt) >= idle;

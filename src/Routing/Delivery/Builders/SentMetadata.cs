@@ -4,8 +4,8 @@ using Weir.Routing.Delivery.Fragments;
 
 namespace Weir.Routing.Delivery.Builders;
 
-/// <summary>Remembers which metric types and help texts were recently sent on a lane. Many targets have the same
-/// metadata, which is sent only once per interval.</summary>
+/// <summary>Remembers which metric types and help texts one builder has recently sent. Many scrape targets have the
+/// same metadata, which is sent only once per interval.</summary>
 /// <remarks>Thread-safe. Metadata is sent together with samples of its source.</remarks>
 internal sealed class SentMetadata(TimeProvider time)
 {

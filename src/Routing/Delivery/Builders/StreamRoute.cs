@@ -39,7 +39,8 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// <summary>Bytes of the stream's lines in the current batch.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>The timestamp of the stream's first line in the current batch, in Unix nanoseconds.</summary>
+    /// <summary>The timestamp of the stream's first line in the current batch, in Unix nanoseconds. It is replaced with
+    /// the current time if <see cref="LateClocks"/> finds that the stream's clock is behind.</summary>
     public long WrittenAt { get; set; }
 
     /// <param name="oldBefore">Lines with an earlier timestamp count as old data that the source is catching up

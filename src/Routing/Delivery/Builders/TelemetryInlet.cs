@@ -55,8 +55,8 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         _lines?.Dispose();
     }
 
-    /// <summary>Finds the tenant in a request's metadata. A request with an invalid or surplus tenant is rejected,
-    /// because it would otherwise go to another tenant.</summary>
+    /// <summary>Finds the tenant in a request's metadata. The request is rejected if that tenant is invalid, or is new
+    /// and the limit on tenants is reached, because its data would otherwise go to another tenant.</summary>
     /// <returns>Null if the request is rejected. It is then counted as dropped, and its sender gets an error.</returns>
     private string? FindTenant(TelemetryBatch batch)
     {

@@ -89,8 +89,8 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
         }
     }
 
-    /// <summary>Demotes the labels that are over the budget in new lines or in dead letters, whatever the action.
-    /// </summary>
+    /// <summary>Turns labels of a dead letter's stream into structured metadata, whichever action is configured. It
+    /// applies to each label that has too many values in new lines or in dead letters.</summary>
     public GuardedStream DemoteResent(LabelSet labels, string tenant, LabelSets sets)
     {
         var over = new List<Label>();

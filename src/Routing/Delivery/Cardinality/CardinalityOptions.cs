@@ -18,7 +18,8 @@ public enum CardinalityAction
 /// <summary><c>cardinality_guard</c> limits how many values a label may have.</summary>
 public sealed record CardinalityOptions
 {
-    /// <summary>Maximum number of values per label and tenant, counted since the node started.</summary>
+    /// <summary>Maximum number of values per label and tenant, counted since the node started or this block was last
+    /// changed.</summary>
     [Argument("max_values_per_label")]
     [Range(Min = "1", Max = "100000")]
     public int ValuesMax { get; init; } = 100;

@@ -16,7 +16,8 @@ internal sealed class SeriesGrowth(bool countsLabels)
     private const int MetricsMax = 64;
     private const int LabelsMax = 32;
 
-    /// <summary>The problem names a metric only if that has at least 1 % of the rejected samples.</summary>
+    /// <summary>The series limit problem in <c>weir status</c> names a metric only if the metric has at least 1 % of
+    /// the rejected samples.</summary>
     private const int ShareDivisor = 100;
 
     /// <summary>The series limit problem is shown for this multiple of the longest gap between rejections, which is

@@ -20,7 +20,8 @@ internal enum SeriesChange : byte
 internal sealed class SeriesLimiter(
     IReadOnlyDictionary<string, ulong[]> stored, SeriesGuardOptions options, Action changed, TimeProvider time)
 {
-    /// <summary>Tenants at the limit whose labels are counted, with up to 256 KiB each.</summary>
+    /// <summary>The most tenants for which the number of values of each label is estimated while they are at the series
+    /// limit. The estimates of one tenant use up to 256 KiB.</summary>
     private const int SketchedTenantsMax = 16;
 
     private readonly Lock _gate = new();
@@ -130,9 +131,9 @@ internal sealed class SeriesLimiter(
         }
     }
 
-    /// <summary>Changes the default tenant. Its series are kept under "", whether or not they name the tenant
-    /// explicitly. Only the series that do not name it move to the new default tenant, but the two kinds cannot be
-    /// distinguished, so both tenants keep all of them.</summary>
+    /// <summary>Changes the default tenant. The series of the default tenant are kept under "", whether they name that
+    /// tenant or name none. Only the series that name none move to the new default tenant. The two kinds cannot be
+    /// distinguished, so the old and the new default tenant both keep all of these series.</summary>
     private void ChangeDefaultTenant(string next)
     {
         var unnamed = _tenants.GetValueOrDefault("")?.Known.ToArray() ?? [];

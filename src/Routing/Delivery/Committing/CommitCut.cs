@@ -6,11 +6,10 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Committing;
 
 /// <summary>Decides which sealed fragments can be committed now.</summary>
-/// <remarks>
-/// A fragment is ready when its positions can be committed with it. Otherwise a crash would read its lines again. It
-/// waits while another builder still has open lines of the same checkpoint, or of an earlier one from the same source.
-/// Later fragments of its lane wait too, and those of the lanes that follow it, to keep the order.
-/// </remarks>
+/// <remarks>A fragment is ready when the positions of its lines can be committed with it. Otherwise the source would
+/// read these lines again after a crash. A fragment therefore waits while another builder has unsealed lines of the
+/// same checkpoint, or of an earlier checkpoint of the same source. To keep the order, later fragments of its lane wait
+/// too, as do later fragments of lanes that may depend on it, such as the tenant's side lanes.</remarks>
 internal sealed class CommitCut(PositionLedger ledger)
 {
     private readonly Dictionary<Checkpoint, int> _held = [];

@@ -13,7 +13,8 @@ internal sealed class CommitPart(List<PendingFragment> fragments, List<Checkpoin
 {
     private readonly Dictionary<SourceKey, long> _rest = FirstIn(fragments, count);
 
-    /// <summary>For each source, the last position before its lines in the other fragments.</summary>
+    /// <summary>Returns the positions to commit with this part. For each source, that is the last position before any
+    /// of its lines in the remaining fragments.</summary>
     /// <param name="room">A scratch dictionary, which must be empty and is left empty. With thousands of sources,
     /// allocating a new one would cause a full garbage collection.</param>
     public SourcePosition[] GetPositions(Dictionary<SourceKey, SourcePosition> room)
@@ -39,12 +40,14 @@ internal sealed class CommitPart(List<PendingFragment> fragments, List<Checkpoin
         }
     }
 
-    /// <summary>Whether all lines of the checkpoint are in this part.</summary>
+    /// <summary>Whether the checkpoint comes before all lines that its source has in the fragments after this
+    /// part.</summary>
     public bool IsBeforeRest(Checkpoint checkpoint) =>
         !_rest.TryGetValue(checkpoint.Source, out var first) || checkpoint.Sequence < first;
 
-    /// <summary>Finds an end for the part. All lines of a source after the end must be later than its lines before it.
-    /// Otherwise a crash between two parts would repeat lines.</summary>
+    /// <summary>Finds where the fragments can be split into two commits. For each source, all lines in the second
+    /// commit must have been read after its lines in the first. Otherwise a crash between the commits would duplicate
+    /// lines.</summary>
     /// <param name="countMax">The most fragments that the caller wants in the part.</param>
     /// <returns>The number of fragments in the part. It exceeds <paramref name="countMax"/> only if the first fragments
     /// cannot be separated.</returns>

@@ -47,7 +47,8 @@ internal sealed class CommitterLoop(
 
     // Scratch collections, which are empty between two commits.
     private readonly Dictionary<SourceKey, SourcePosition> _positions = [];
-    // Sums the notes: with one per batch and tenant, a commit would otherwise have megabytes of them.
+    // Sums the line counts for the ledger (notes). There is one note per batch and tenant, so a commit would otherwise
+    // have megabytes of them.
     private readonly LedgerNotes _sums = new();
 
     // Taken from the inbox, and kept until a commit succeeds.
@@ -129,7 +130,8 @@ internal sealed class CommitterLoop(
     }
 
     /// <summary>Waits until a commit is due. Meanwhile it commits acknowledgements.</summary>
-    /// <remarks>Acknowledgements need no disk sync, and a kill before their commit causes a resend.</remarks>
+    /// <remarks>Acknowledgements are committed early because they need no disk sync, and because their fragments would
+    /// be sent again if the process were killed first.</remarks>
     private async ValueTask WaitForGroupAsync(CancellationToken cancel)
     {
         while (true)
@@ -337,7 +339,8 @@ internal sealed class CommitterLoop(
             }
             catch (SpoolFullException) when (_isStopping && count > 0)
             {
-                // Losses, and records of unread input, need no spool space and must survive the shutdown.
+                // The node is stopping, so commit without the fragments. Counts of lost lines and records of unread
+                // input need no spool space, and must survive the shutdown.
                 await CommitFirstAsync(0, cancel);
                 throw;
             }

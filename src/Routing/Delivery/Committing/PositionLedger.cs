@@ -18,8 +18,9 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
     private readonly List<Checkpoint> _noted = [];
     private long _sequence;
 
-    /// <summary>Called from any thread when a checkpoint changes held lines. A sender may be waiting for that commit,
-    /// and no fragment will trigger it.</summary>
+    /// <summary>Called from any thread when a complete checkpoint stores or erases lines that a stage holds, such as an
+    /// unfinished multiline entry. The sender of these lines may be waiting for the commit, and no fragment will
+    /// trigger it.</summary>
     public Action? Awaited { get; init; }
 
     /// <exception cref="PositionLostException">Earlier lines of the source were abandoned.</exception>
@@ -80,8 +81,9 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
         }
     }
 
-    /// <summary>The highest sequence up to which all checkpoints of a source would be complete
-    /// if <paramref name="held"/> were released.</summary>
+    /// <summary>Returns the highest sequence up to which all checkpoints of a source would be complete if some
+    /// references to them were released. <paramref name="held"/> has the number of these references for each
+    /// checkpoint.</summary>
     public long CompleteUpTo(SourceKey source, Dictionary<Checkpoint, int> held)
     {
         lock (_gate)

@@ -41,8 +41,8 @@ internal sealed class BucketTally(LineCounter counter, string tenant, string gro
 }
 
 /// <summary>Matches the lines of a batch against all counters. For one thread at a time.</summary>
-/// <remarks>A line allocates only if it reaches a stage of LogQL that needs strings, is grouped with <c>without</c>,
-/// or is grouped by its metadata.</remarks>
+/// <remarks>Apart from the first line of a stream or tally, a line allocates only if it reaches a stage of LogQL that
+/// needs strings, or is grouped with <c>without</c>, by its metadata or by <c>detected_level</c>.</remarks>
 internal sealed class BatchCounter(
     LineCounter[] counters, Keywords?[] keywords, KeywordIndex index, StreamLevels levels)
 {
@@ -65,8 +65,10 @@ internal sealed class BatchCounter(
     /// <summary>The condition under which a counter has to test a stream's line.</summary>
     private enum Trigger : byte { Never, Always, Keyword, KeywordOrEscape }
 
-    /// <summary>If true, the counters of short-form rules choose the time bucket by a line's timestamp. Otherwise they
-    /// use bucket 0, which the caller replaces with the time of reading.</summary>
+    /// <summary>Whether the lines are replayed instead of just read. This affects rules in the short form (a filter, a
+    /// count and a window), which normally count a line at the time of reading. In a replay, they choose the time
+    /// bucket by the line's timestamp. Otherwise they use bucket 0, which the caller replaces with the time of
+    /// reading.</summary>
     public bool IsReplay { get; init; }
 
     /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>

@@ -34,14 +34,17 @@ internal static class CountLimits
     /// <summary>The most streams that a report lists for one series.</summary>
     public const int StreamsMax = 16;
 
-    /// <summary>For a <c>new</c> rule, a node reports each service and kind of error once in this time.</summary>
+    /// <summary>For a rule that reports new errors (<c>new = true</c>), a node reports each service and each kind of
+    /// error once in this period.</summary>
     public const long KindPeriodMs = 10 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>The most kinds of error that a node reports for one service and rule in a period.</summary>
+    /// <summary>The most kinds of error that a node reports for one service and rule in one
+    /// <see cref="KindPeriodMs"/>.</summary>
     public const int KindsPerPeriodMax = 2000;
 
-    /// <summary>A service with more than <see cref="KindsBeforeFlood"/> kinds of error in a period adds no more once
-    /// its rule and tenant have <see cref="FloodGroupsMax"/> groups. That leaves a fifth for other services.</summary>
+    /// <summary>Once the unreported counts of a rule and tenant have <see cref="FloodGroupsMax"/> groups, further kinds
+    /// of error are dropped from each service that has had more than <see cref="KindsBeforeFlood"/> kinds in the
+    /// current period. That leaves a fifth of <see cref="GroupsMax"/> for other services.</summary>
     public const int KindsBeforeFlood = 100, FloodGroupsMax = GroupsMax / 5 * 4;
 
     /// <summary>The most sources whose unfinished last entry is buffered, and the most bytes of those

@@ -2,8 +2,8 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>Identifies the series of one counter and tenant. On the evaluator, which has resolved the destination, that
-/// field is empty.</summary>
+/// <summary>Identifies the series of one counter, destination and tenant. On the evaluator, the destination is empty,
+/// because the counts of all destinations are added up by tenant.</summary>
 internal readonly record struct CountPartition(string Counter, string Destination, string Tenant)
 {
     public static CountPartition Of(CountSeries series) => new(series.Counter, series.Destination, series.Tenant);

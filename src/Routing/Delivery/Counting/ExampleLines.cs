@@ -10,7 +10,8 @@ namespace Weir.Routing.Delivery.Counting;
 /// exception. For one thread at a time.</summary>
 internal sealed class ExampleLines
 {
-    /// <summary>The most lines of other streams that may lie between two lines of an entry.</summary>
+    /// <summary>The longest distance between two consecutive lines of an entry in a batch, in lines. Lines of other
+    /// streams can lie between them.</summary>
     private const int GapMax = 50;
 
     private readonly ArrayBufferWriter<byte> _entry = new();

@@ -24,8 +24,9 @@ internal sealed class KeywordIndex
         foreach (var same in owners.GroupBy(one => one.word, one => one.counter, StringComparer.OrdinalIgnoreCase))
         {
             var (word, counters) = (Encoding.ASCII.GetBytes(same.Key), same.ToArray());
-            // Index two adjacent 4-byte pieces of the keyword, because Find probes only even positions. Take them from
-            // its end, without punctuation, where the rarer value is in "level":"error".
+            // Index two 4-byte pieces of the keyword that are one byte apart, because Find probes only even positions.
+            // Take them from the keyword's end, without trailing punctuation, because the end tends to be rarer: in
+            // "level":"error", it is the value.
             var last = Math.Max(same.Key.TrimEnd('"', ' ', ':', '=').Length - WordLengthMin, 0);
             Add(word.AsSpan(last), word, last, counters);
             if (last > 0) Add(word.AsSpan(last - 1), word, last - 1, counters);

@@ -29,7 +29,8 @@ internal sealed record Keywords(string[] Words, bool MayBeEscaped, Func<LabelSet
         return ofFields.Concat(FindInLabelFilters(filter.Query)).LastOrDefault(one => IsUsable(one.Words));
     }
 
-    /// <summary>Whether a keyword could be spelled with letters outside ASCII.</summary>
+    /// <summary>Whether the text contains a long s (U+017F) or a Kelvin sign (U+212A). A case-insensitive regular
+    /// expression matches them as s and k, so the search for ASCII keywords could miss a matching line.</summary>
     public static bool HasLookalikes(ReadOnlySpan<byte> text) =>
         !Ascii.IsValid(text) && (text.IndexOf("\u017f"u8) >= 0 || text.IndexOf("\u212a"u8) >= 0);
 

@@ -3,7 +3,8 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>The counters of a node's <c>new</c> rules. Thread-safe.</summary>
+/// <summary>The counters of the rules that report new kinds of error (<c>new = true</c>) on this node.
+/// Thread-safe.</summary>
 /// <param name="counters">The counters; must not be empty.</param>
 /// <param name="report">Receives the kinds that were found. It must not keep the list.</param>
 internal sealed class KindCounting(LineCounter[] counters, OpenEntries entries, Action<List<KindSighting>> report)

@@ -16,10 +16,10 @@ internal readonly record struct ReadTime(long WallMs, long MonotonicMs)
     public long Period => WallMs / CountLimits.KindPeriodMs;
 }
 
-/// <summary>Joins lines into entries as a search does, and finds the kinds of those that match <c>new</c> rules. For
-/// one thread at a time.</summary>
-/// <remarks>It allocates only for the first entry of a kind in a period, and for entries of more than a
-/// kilobyte.</remarks>
+/// <summary>Joins lines into entries as a search does, and finds the kind of error of each entry that matches a rule
+/// with <c>new = true</c>. For one thread at a time.</summary>
+/// <remarks>Once a source is known, this class allocates only for the first entry of a kind in each
+/// <see cref="CountLimits.KindPeriodMs"/>, and for entries of more than a kilobyte.</remarks>
 internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
 {
     private const int PlansMax = 10_000;
@@ -74,10 +74,11 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         return isAwaited && entries.SetAwaited(true);
     }
 
-    /// <summary>Ends the entries whose source has been silent for the longest pause within an entry.</summary>
+    /// <summary>Ends each unfinished entry that a rule may match, if its source has been silent for
+    /// <see cref="EntryReader.PauseMax"/>, the longest pause between two lines of an entry.</summary>
     /// <param name="isBlocked">Returns whether a source component is under backpressure, so that its next line may only
     /// be delayed.</param>
-    /// <param name="isLast">If true, ends all entries.</param>
+    /// <param name="isLast">If true, ends these entries without waiting for the silence.</param>
     public void EndSilent(ReadTime now, Func<string, bool> isBlocked, bool isLast)
     {
         entries.SetAwaited(false);
@@ -94,9 +95,10 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         }
     }
 
-    /// <summary>Reduces a rule's filter to the services that it covers, without conditions on level or output stream. A
-    /// service's first hour begins with its first line of any kind, and a stack trace can have other level labels than
-    /// its first line.</summary>
+    /// <summary>Reduces a rule's filter to the services that it covers, without conditions on level or output stream.
+    /// Lines of every level are needed for two reasons. The hour in which a rule only learns a service's errors begins
+    /// with the service's first line of any level. Also, a stack trace can have other level labels than its first
+    /// line.</summary>
     private static LogFilter GetScope(LogFilter filter)
     {
         return new LogFilter
@@ -228,7 +230,8 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         }
     }
 
-    /// <summary>Forgets the sources that have been silent for a period or, at a limit, all of them.</summary>
+    /// <summary>Ends the entries of the sources that have been silent for <see cref="CountLimits.KindPeriodMs"/>, and
+    /// forgets these sources. If too many sources or bytes are buffered, it does so for all sources.</summary>
     private void Sweep(ReadTime now)
     {
         var isFull = entries.IsFull;
@@ -263,8 +266,9 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     {
         public ulong Key { get; } = EntrySource.GetKey(Stream);
 
-        /// <summary>The service's scope, and the name under which evaluators of all releases remember its
-        /// errors.</summary>
+        /// <summary>The service's Compose project or namespace, and its name. If Weir up to 0.8.0 named the service
+        /// differently, this is the former name, because evaluators of all releases remember the service's errors under
+        /// it.</summary>
         public ServiceIdentity Service { get; } = new(
             FaultText.Cut(ServiceIdentity.GetScope(Stream), CountLimits.ScopeLengthMax),
             FaultText.Cut(ServiceName.FindFormer(Stream) ?? ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax));

@@ -6,19 +6,21 @@ namespace Weir.Routing.Delivery.Counting;
 
 /// <summary>The group key of a series that reports a kind of error.</summary>
 /// <param name="Version">The version of the fingerprint function on the reporting node.</param>
-/// <param name="Fingerprint">From <see cref="ErrorFingerprint.OfFormerEntry"/>. Null if the series only says that the
-/// service writes lines.</param>
+/// <param name="Fingerprint">From <see cref="GetFingerprint"/>. Null if the series only says that the service writes
+/// lines.</param>
 internal readonly record struct KindKey(int Version, ulong? Fingerprint, string Service)
 {
-    /// <summary>The fields that follow the fingerprint; null if the node or the evaluator runs 0.5.0.</summary>
+    /// <summary>The fields that follow the fingerprint. Null if the key has no fingerprint, or if the node or the
+    /// evaluator runs 0.5.0.</summary>
     public KindDetails? Details { get; init; }
 
     /// <summary>The service's Compose project or namespace. Empty if the lines have none, or the node is older than
     /// 0.10.0.</summary>
     public string Scope { get; init; } = "";
 
-    /// <summary>Chooses the fingerprint to report. An evaluator of 0.5.0 must get the former fingerprint that it
-    /// remembers, if the entry has one.</summary>
+    /// <summary>Returns the fingerprint that Weir 0.5.0 computed for the entry, because an evaluator of that release
+    /// remembers errors by it. If 0.5.0 computed none, such an evaluator gets the current fingerprint. A later
+    /// evaluator then gets 0, and reads the current fingerprint from <see cref="Details"/>.</summary>
     public static ulong GetFingerprint(
         LineCounter counter, in ErrorIdentity identity, ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
@@ -67,14 +69,15 @@ internal sealed class KindDetails(ErrorIdentity identity)
     /// <summary>From <see cref="ErrorFingerprint.GetFormerKind"/>; 0 from a node of 0.6.0.</summary>
     public ulong FormerKind { get; init; }
 
-    /// <summary>The service's current name, if the key uses its former name because its errors are known under that.
-    /// Otherwise empty.</summary>
+    /// <summary>The service's current name, if <see cref="KindKey.Service"/> is the name from an earlier release, under
+    /// which the service's errors are known. Otherwise empty.</summary>
     public string RenamedService { get; init; } = "";
 
     /// <summary>The service name that release 0.9.0, and no other, gave to this pod; empty if there is none.</summary>
     public string FormerWorkload { get; init; } = "";
 
-    /// <summary>The workload, if the lines are labelled with another name; otherwise "".</summary>
+    /// <summary>The Kubernetes workload of the pod that wrote the lines, if the service is named after a label instead,
+    /// such as an application label. Otherwise "".</summary>
     public string Workload { get; init; } = "";
 
     /// <param name="fields">All fields, starting with the fingerprint. Fields added by later releases are

@@ -33,7 +33,8 @@ internal sealed class LineCounting(TimeProvider time)
     /// batch.</summary>
     public bool IsActive => _isExpecting || _set is not null || _kinds is not null;
 
-    /// <summary>Set at the first count since the last report.</summary>
+    /// <summary>Set at the first count since the last report, and when an unfinished entry begins to wait for
+    /// <see cref="EndEntries"/> while none was waiting.</summary>
     public Signal Counted { get; } = new();
 
     /// <summary>Returns whether the source component with this id is under backpressure. A blocked source does not
@@ -123,7 +124,7 @@ internal sealed class LineCounting(TimeProvider time)
         }
     }
 
-    /// <returns>The ids of the counters whose lines have all come from other source components.</returns>
+    /// <returns>The ids of the counters that have matched lines, but none from the given source components.</returns>
     public List<string> ListIndependent(IReadOnlyCollection<string> sources)
     {
         lock (_gate) return [.. _sources.Where(one => !one.Value.Overlaps(sources)).Select(one => one.Key)];

@@ -4,8 +4,8 @@ using Weir.Routing.Expressions.Fingerprints;
 
 namespace Weir.Routing.Delivery.Counting;
 
-/// <summary>Tracks the unfinished entry of each source that <c>new</c> rules follow. It outlives a change of the rules,
-/// so that a reload does not split a stack trace. Thread-safe.</summary>
+/// <summary>Tracks the unfinished entry of each source, for the rules that report new errors (<c>new = true</c>). It
+/// outlives a change of the rules, so that a reload does not split a stack trace. Thread-safe.</summary>
 internal sealed class OpenEntries
 {
     private readonly ConcurrentDictionary<EntryOrigin, OpenEntry> _sources = [];
@@ -18,7 +18,8 @@ internal sealed class OpenEntries
     /// <summary>Whether a limit is exceeded. All entries must then be ended, and their sources removed.</summary>
     public bool IsFull => _count > CountLimits.OpenEntriesMax || _bytes > CountLimits.OpenBytesMax;
 
-    /// <summary>Whether an entry may be waiting for its source's silence.</summary>
+    /// <summary>Whether there may be an unfinished entry that a rule can match. Such an entry must be ended if its
+    /// source writes no further line.</summary>
     public bool IsAwaited => Volatile.Read(ref _isAwaited) == 1;
 
     public IEnumerable<OpenEntry> All => _sources.Select(one => one.Value);
@@ -90,7 +91,7 @@ internal sealed class ReportedKinds(ServiceIdentity service)
         lock (_gate) return (_data ??= new DataWords()).Add(0, wording);
     }
 
-    /// <param name="fingerprint">Null for the service itself.</param>
+    /// <param name="fingerprint">The kind of error; null to report only that the service writes lines.</param>
     /// <returns>False if the kind was already reported in this period, or the service has reported too many
     /// kinds.</returns>
     public bool TryAdd(LineCounter counter, ulong? fingerprint, long period, out bool isFlood)
