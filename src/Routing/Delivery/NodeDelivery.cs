@@ -365,7 +365,8 @@ public sealed class NodeDelivery : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for the lanes that make progress to empty. It does not wait for failing lanes.</summary>
+    /// <summary>Waits until the lanes that make progress are empty, or the timeout has passed. It waits for failing
+    /// lanes only if <see cref="IsLastChance"/> is set.</summary>
     private async ValueTask DrainAsync(string destination, TimeSpan timeout, CancellationToken cancel)
     {
         for (var started = _context.Time.GetTimestamp(); _context.Time.GetElapsedTime(started) < timeout;)

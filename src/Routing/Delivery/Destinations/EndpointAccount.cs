@@ -28,8 +28,10 @@ internal static class EndpointAccount
         return Hash(scope + tenants.File + string.Join('\n', accounts.Order()), headers, http);
     }
 
-    /// <summary>Hashes the credentials and headers. A user's password is left out, because it changes more often than
-    /// the user. Spools store the result.</summary>
+    /// <summary>Hashes the credentials and headers. The password of basic authentication is left out, because it
+    /// changes more often than the user.</summary>
+    /// <remarks>Spools store the result, so a change to the calculation makes it differ from the stored
+    /// hashes.</remarks>
     public static long Hash(string scope, IReadOnlyDictionary<string, string> headers, HttpClientOptions http)
     {
         var user = http.BasicAuth?.Username + http.BasicAuth?.UsernameFile;

@@ -3,11 +3,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Detects that a reload or restart replaced exactly one unnamed endpoint with exactly one other of the same
-/// tenant and account, or gave an endpoint its first <c>tenant_id</c>. For the latter, the account must stay the same,
-/// unless the endpoint holds data without a tenant. The new endpoint inherits the backlog. In any other case, the data
-/// could reach the wrong readers.</summary>
-/// <remarks>The state is stored as source positions of the component, because positions are durable.</remarks>
+/// <summary>Decides whether a new endpoint inherits the backlog of an unnamed endpoint that a reload or restart has
+/// removed.</summary>
+/// <remarks>
+/// <para>It does if exactly one endpoint was removed and exactly one was added, and both have the same tenant and
+/// account (see <see cref="EndpointAccount"/>).</para>
+/// <para>It also does if an endpoint has got its first <c>tenant_id</c>. Its account must then be otherwise the same,
+/// unless the endpoint sends only the tenants that have an entry.</para>
+/// <para>In any other case, the data could reach the wrong readers. The state is stored as source positions of the
+/// component, because positions are durable.</para>
+/// </remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class EndpointSuccession(string component, ISourcePositions positions)
 {

@@ -42,7 +42,8 @@ internal sealed class EndpointTenants(
         };
         var entries = _known.ToDictionary(one => one.Key, one => one.Value.Entry);
         Endpoint.Tenants!.Replace(new(entries, others, problem) { Held = held });
-        // Hosts learn only the listed tenants and the rule for the others, and must not skip a held one.
+        // Hosts learn only the listed tenants and the rule for all others. If that rule is to skip, list the held
+        // tenants too, so that hosts do not skip their data.
         var listed = ToLaneTenants(others == TenantRule.Skip ? _known.Keys.Concat(held.Keys) : _known.Keys);
         return new TenantRouting(listed, others) { Held = ToLaneTenants(held.Keys) };
 

@@ -33,7 +33,8 @@ public abstract record OtlpClientOptions
     /// <summary>The names of the headers that get a value forwarded from the received request.</summary>
     internal IReadOnlyList<string> PassedTo => Authentication?.Client?.PassedTo(Headers) ?? [];
 
-    /// <summary>The value of a received request that is forwarded to the endpoint; null if none is.</summary>
+    /// <summary>Selects the header or user name of a received request that is forwarded to the endpoint; null if
+    /// nothing is forwarded.</summary>
     internal PassedValue? Passed =>
         PassedTo.Count == 0 ? null : Authentication!.Client!.Actions.First(one => one.Passed is not null).Passed;
 }

@@ -73,8 +73,8 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     public OtlpRetryOptions Retry { get; init; } = new();
 }
 
-/// <summary><c>retry_on_failure</c> sets the backoff between retries, and the pace of traces afterwards. Accepted data
-/// is always kept until it is delivered, so the other arguments have no effect.</summary>
+/// <summary><c>retry_on_failure</c> sets the backoff between retries, and how fast a backlog of traces is sent after an
+/// outage. Accepted data is always kept until it is delivered, so the other arguments have no effect.</summary>
 public sealed record OtlpRetryOptions : IValidated
 {
     /// <summary>Accepted for compatibility: failed requests are always retried.</summary>
@@ -101,9 +101,10 @@ public sealed record OtlpRetryOptions : IValidated
     [Range(Min = "1ms"), Clamped]
     public TimeSpan MaxInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Traces per second at which the backlog of an outage is sent, by all writers together, or twice the
-    /// input if that is more. Tempo silently discards traces that arrive much faster. 0: no limit. If it is not set, a
-    /// standalone node also sends a backlog at most 20 times as fast as it arose.</summary>
+    /// <summary>Traces per second at which all writers together send the backlog of an outage, because Tempo silently
+    /// discards traces that arrive much faster. The rate is never below twice the rate of new traces. 0: no limit. If
+    /// it is not set, a standalone node also sends a backlog at most 20 times as fast as the backlog
+    /// accumulated.</summary>
     [Argument("backlog_traces_per_second")]
     [Range(Min = "0")]
     public int BacklogTracesPerSecond

@@ -41,7 +41,8 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
 
     protected override async ValueTask ApplyAsync(TOptions options, CancellationToken cancel)
     {
-        // If a signal has no endpoint, any sources that send that signal are blocked.
+        // If a signal has no endpoint, a source that sends that signal is blocked. If the source also feeds a
+        // destination that has an endpoint, the signal's data is dropped and counted instead.
         foreach (var signal in Enum.GetValues<OtlpSignal>())
             await _signals[signal].SetEndpointAsync(options.EndpointOf(signal), options.ClientOptions?.Passed);
         if (_isFleetHost && RoleWarnings.ListOnHost(options, []).FirstOrDefault() is var warning

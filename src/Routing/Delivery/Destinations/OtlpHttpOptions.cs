@@ -119,8 +119,10 @@ public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
     [Range(Min = "0s")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whether Weir tests a suspicious first success, and a success that differs from the earlier ones, with
-    /// an invalid request. If it is off, another site that answers in place of the receiver goes unnoticed.</summary>
+    /// <summary>Whether Weir checks that a real receiver is behind a 2xx response, by sending an invalid request that a
+    /// receiver must reject. It does so if the first 2xx looks like that of another site, or a later 2xx differs from
+    /// the earlier ones. If the check is off, another site that answers in place of the receiver goes
+    /// unnoticed.</summary>
     [Argument("verify_receiver")]
     public bool VerifyReceiver { get; init; } = true;
 
@@ -205,8 +207,8 @@ public sealed record CookieOptions
     public bool IsEnabled { get; init; }
 }
 
-/// <summary>The block has no effect: the fastest level is used. The next one takes twice the time and saves a
-/// tenth.</summary>
+/// <summary>The block has no effect: Weir uses the fastest compression level. The next level takes twice as long, and
+/// saves a tenth of the bytes.</summary>
 public sealed record CompressionLevelOptions
 {
     [Argument("level")]

@@ -29,8 +29,9 @@ public sealed record ReconcileOptions : IValidated
     [Argument("enabled")]
     public ReconcileMode Enabled { get; init; }
 
-    /// <summary>Whether late and fast streams get their own requests, because Loki reports only one error for each.
-    /// Turn it off for an endpoint that reports every error, such as VictoriaLogs.</summary>
+    /// <summary>Whether streams with old lines or a high rate are sent in requests of their own. Loki reports an error
+    /// only for the last stream of a request, so it could otherwise reject their lines unnoticed. Turn it off for an
+    /// endpoint that reports every error, such as VictoriaLogs.</summary>
     [Argument("prove")]
     public bool Prove { get; init; } = true;
 

@@ -72,8 +72,9 @@ public sealed class RemoteWriteComponent(
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
-        // Restart the tracking of unscraped targets before the guard starts, to mark the first scrapes that it sees.
-        // Restart it again afterwards, to wait for one scrape of each target.
+        // The series guard reserves room for targets that it has not seen a scrape of. Mark all targets as unscraped
+        // before the guard starts, so that its first scrapes are recognized as such. Mark them again afterwards,
+        // because a scrape in between may not have passed the guard.
         if (options.SeriesGuard is not null) Events.UnscrapedTargets.BeginRound(Host.Time);
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints) with
         {
@@ -130,8 +131,8 @@ public sealed class RemoteWriteComponent(
         View = endpoint.View,
     };
 
-    /// <summary>Returns the series limiters by endpoint name. Endpoints with different rules get different series, so
-    /// each of them has its own limiter.</summary>
+    /// <summary>Returns the series limiters. If the endpoints have different rules, they get different series, so each
+    /// has its own limiter under its name. Otherwise they share one limiter under "".</summary>
     private Dictionary<string, SeriesLimiter> ApplyGuard(
         SeriesGuardOptions? options, IReadOnlyList<EndpointSettings> endpoints, bool viewsDiffer)
     {

@@ -104,8 +104,10 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Argument("protobuf_message")]
     public string ProtobufMessage { get; init; } = Version1;
 
-    /// <summary>Whether Weir tests a suspicious first success, and a success that differs from the earlier ones, with
-    /// an invalid request. If it is off, another site that answers in place of the receiver goes unnoticed.</summary>
+    /// <summary>Whether Weir checks that a real receiver is behind a 2xx response, by sending an invalid request that a
+    /// receiver must reject. It does so if the first 2xx looks like that of another site, or a later 2xx differs from
+    /// the earlier ones. If the check is off, another site that answers in place of the receiver goes
+    /// unnoticed.</summary>
     [Argument("verify_receiver")]
     public bool VerifyReceiver { get; init; } = true;
 

@@ -15,8 +15,8 @@ internal static class RoleWarnings
     /// <summary>The push URL of the node's own store, which is the endpoint of the packaged configuration.</summary>
     private const string OwnStoreUrl = "http://127.0.0.1:12345/loki/api/v1/push";
 
-    /// <summary>Settings that label data where it is collected. For a writer's own data, relabeling can replace
-    /// them.</summary>
+    /// <summary>Settings that label data where it is collected. They cause a warning on a writer even if it collects
+    /// data of its own, because a relabel component can replace them for that data.</summary>
     private static readonly string[] Labeling =
         ["external_labels", "tenant_label", "tenant_id", "write_relabel_config"];
 
@@ -36,7 +36,8 @@ internal static class RoleWarnings
     /// <returns>The warnings, most urgent first; empty if all settings have an effect.</returns>
     public static IEnumerable<Fault> ListOnHost(object options, IReadOnlyList<EndpointRoute> writers)
     {
-        // Warn that the client block is ignored, unless it uses from_context, which a host needs to pass values on.
+        // Warn that a host ignores the client block, unless the block forwards a header or user name of received
+        // requests (from_context or from_attribute). The host then needs the block to know which value to keep.
         if (options is IOtlpExporterOptions { ClientOptions: { Passed: null } })
             yield return DestinationFaults.ClientIgnored.Create();
 

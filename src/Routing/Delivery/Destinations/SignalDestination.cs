@@ -24,8 +24,8 @@ internal sealed class SignalDestination(
 
     /// <param name="endpoint">Null if the signal has no endpoint on this node. In a cluster, the writers may have
     /// one.</param>
-    /// <param name="passed">The value of a received request that becomes its tenant; null if requests have no
-    /// tenant.</param>
+    /// <param name="passed">Selects the header or user name of a received request that is stored as its tenant; null if
+    /// requests have no tenant.</param>
     public async ValueTask SetEndpointAsync(OtlpEndpointOptions? endpoint, PassedValue? passed)
     {
         if (endpoint is null && !_isUsed && !IsInCluster) return;
@@ -36,8 +36,8 @@ internal sealed class SignalDestination(
     /// <summary>Configures load balancing: this node sends each record directly to one of the backends.</summary>
     /// <param name="backends">The backends, in the order that the router's ring uses.</param>
     /// <param name="router">Chooses the backend of each record.</param>
-    /// <param name="passed">The value of a received request that becomes its tenant; null if requests have no
-    /// tenant.</param>
+    /// <param name="passed">Selects the header or user name of a received request that is stored as its tenant; null if
+    /// requests have no tenant.</param>
     public ValueTask SetBackendsAsync(
         IReadOnlyList<OtlpEndpointOptions> backends, RecordRouter router, PassedValue? passed)
     {

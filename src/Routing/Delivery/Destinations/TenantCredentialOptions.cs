@@ -56,7 +56,8 @@ public sealed record TenantCredentialOptions : IValidated
     {
         var plain = new HttpClientOptions();
         (ApplyTo(plain) with { HttpHeaders = plain.HttpHeaders }).Validate(problems);
-        // An endpoint gets only a warning for this, because Alloy runs with it. Alloy has no tenant blocks.
+        // A missing OAuth 2.0 secret is an error in a tenant block, which Alloy does not have. In an endpoint it is
+        // only a warning, because Alloy runs without the secret.
         if (OAuth2 is { HasSecret: false }) problems.Add("oauth2", "client_secret or client_secret_file is required");
         foreach (var name in Headers.Keys)
         {

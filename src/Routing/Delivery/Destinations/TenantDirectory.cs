@@ -25,7 +25,8 @@ internal sealed class TenantDirectory(
     /// <summary>The first file whose current contents are not in force; null if there is none.</summary>
     public TenantsFile? BrokenFile => _files.Values.FirstOrDefault(file => file.Problem.Length > 0);
 
-    /// <summary>The first suspect value in the files; null if there is none.</summary>
+    /// <summary>A note about the first value in the tenant files that may be a mistake, such as an empty value; null if
+    /// there is none.</summary>
     public Fault? Note => _files.Values.Select(file => file.Note).FirstOrDefault(note => note is not null);
 
     /// <summary>The tenants of all files.</summary>

@@ -38,7 +38,8 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
     /// <summary>The probable mistakes in <see cref="Tenants"/>.</summary>
     public TenantMistakes Mistakes { get; private set; } = new();
 
-    /// <summary>The first suspect value, with the number of the others; null if there is none.</summary>
+    /// <summary>A note about the first tenant in <see cref="TenantMistakes.Suspect"/>, with the number of further such
+    /// tenants; null if there is none.</summary>
     public Fault? Note => Mistakes.Suspect.FirstOrDefault() is ({ } tenant, var mistake)
         ? DestinationFaults.TenantSuspect.Create(tenant).With("error", $"{path}: {mistake}")
             with { More = Mistakes.Suspect.Count - 1 }

@@ -4,9 +4,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Destinations;
 
-/// <summary>Names unnamed endpoints that have the same URL and tenant <c>ADDRESS</c>, <c>ADDRESS#2</c> and so on, in
-/// file order. Each keeps its name when the order changes, so that its backlog is not sent with another endpoint's
-/// credentials.</summary>
+/// <summary>Gives unique names to unnamed endpoints that have the same URL and tenant. The names are <c>ADDRESS</c>,
+/// <c>ADDRESS#2</c> and so on, in file order. Each endpoint keeps its name when the order changes, so that its backlog
+/// is not sent with another endpoint's credentials.</summary>
 /// <remarks>Each name is stored with a 32-bit hash of its credentials, as a source position of the component.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class TwinEndpoints(string component, ISourcePositions positions)

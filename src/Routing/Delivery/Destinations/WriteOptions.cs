@@ -32,8 +32,9 @@ public sealed record WriteOptions : IValidated
     [Range(Min = "0"), Clamped]
     public int MaxStreams { get; init; }
 
-    /// <summary>Maximum number of active tenants. Entries of additional tenants go to the default tenant, or become
-    /// dead letters if tenant entries or <c>tenant_label</c> are used. It limits the memory for tenants.</summary>
+    /// <summary>Maximum number of active tenants, which limits their memory use. Lines of additional tenants go to the
+    /// default tenant. They become dead letters instead if <c>tenant</c> blocks, <c>tenants_file</c> or
+    /// <c>tenant_label</c> are used.</summary>
     [Argument("max_tenants")]
     [Range(Min = "1", Max = "100000")]
     public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;
@@ -115,8 +116,10 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
-    /// <summary>Whether Weir tests a suspicious first success, and a success that differs from the earlier ones, with
-    /// an invalid request. If it is off, another site that answers in place of the receiver goes unnoticed.</summary>
+    /// <summary>Whether Weir checks that a real receiver is behind a 2xx response, by sending an invalid request that a
+    /// receiver must reject. It does so if the first 2xx looks like that of another site, or a later 2xx differs from
+    /// the earlier ones. If the check is off, another site that answers in place of the receiver goes
+    /// unnoticed.</summary>
     [Argument("verify_receiver")]
     public bool VerifyReceiver { get; init; } = true;
 
@@ -220,8 +223,9 @@ public sealed record TenantLimitOptions : IValidated
     }
 }
 
-/// <summary><c>queue_config</c> sets how lines are buffered before the spool. When endpoints differ, the strictest
-/// value is used.</summary>
+/// <summary><c>queue_config</c> sets how lines are buffered before the spool. All endpoints share these settings: if
+/// they differ, the smallest <c>capacity</c> and the largest <c>min_shards</c> and <c>drain_timeout</c> are
+/// used.</summary>
 public sealed record QueueOptions
 {
     /// <summary>Maximum bytes of buffered lines.</summary>

@@ -6,12 +6,12 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Fragments;
 
 /// <summary>A push request that is being written: its bytes, its facts, and the checkpoints of its lines.</summary>
-/// <remarks>Each busy stream has its own section at the end, because Loki may need it in a request of its own.
-/// </remarks>
+/// <remarks>A "busy" stream, which has many bytes in one batch, gets its own <see cref="FragmentSection"/> at the end
+/// of the fragment. Such a stream may have to be sent to Loki in a request of its own.</remarks>
 internal sealed class OpenFragment
 {
-    /// <summary>A stream with this many bytes in one batch gets its own section, until a fragment has fewer bytes of
-    /// it. A smaller section would compress badly.</summary>
+    /// <summary>A stream with this many bytes in one batch gets its own section. It keeps a section in the following
+    /// fragments, until it has fewer bytes than this in one of them. A smaller section would compress badly.</summary>
     private const int BusyBytesMin = 16 * 1024;
 
     private const int BusyStreamsMax = 16;
@@ -133,7 +133,8 @@ internal sealed class OpenFragment
 
     private List<FragmentSection> SealSections(SnappyEncoders encoders, bool isLongMatched)
     {
-        // Loki reports a stream's rate limit only for the last element, so the largest goes last.
+        // Loki reports an exceeded stream rate limit only for the last stream of a request, so put the largest stream
+        // last.
         _busy.Sort(static (left, right) => left.BytesUsed.CompareTo(right.BytesUsed));
         var sections = new List<FragmentSection>(1 + _busy.Count);
         if (!_shared.IsEmpty) sections.Add(_shared.Seal(_pieces, _elements, encoders, isLongMatched));

@@ -7,9 +7,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Fragments;
 
-/// <summary>The samples of a batch that have the same target.</summary>
+/// <summary>The samples of a batch that go to the same builder, and thus have the same tenant and partition.</summary>
 /// <param name="Series">The final labels of each sample of the batch.</param>
-/// <param name="Targets">The target of each sample of the batch.</param>
+/// <param name="Targets">For each sample of the batch, the index of its builder.</param>
 internal readonly ref struct SampleSelection(
     SampleBatch batch, ReadOnlySpan<LabelSet> series, ReadOnlySpan<int> targets, int target)
 {

@@ -5,8 +5,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Creates the acknowledgements from which the ledger counts the outcomes of finished fragments.</summary>
 internal static class Acknowledgements
 {
-    /// <param name="letters">The dead letters. Each one's entries are deducted from a fragment with the same
-    /// account.</param>
+    /// <param name="letters">The dead letters. The entries of each letter are deducted from a fragment that has the
+    /// same ledger account (<see cref="Fragment.Account"/>).</param>
     /// <param name="outcomeOf">Returns the ledger outcome of a fragment that was not sent. See
     /// <see cref="ILaneQueue.Acknowledge"/>.</param>
     /// <returns>One acknowledgement for each fragment, in the same order.</returns>

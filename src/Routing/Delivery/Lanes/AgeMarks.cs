@@ -1,7 +1,8 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Remembers when the fragments of a lane were stored, to about a second and in bounded memory. It uses the
-/// monotonic clock, so changes of the wall clock have no effect.</summary>
+/// <summary>Remembers when the fragments of a lane were stored. The precision starts at a second, and gets coarser for
+/// a long backlog to bound the memory. It uses the monotonic clock, so changes of the wall clock have no
+/// effect.</summary>
 internal sealed class AgeMarks(TimeProvider time)
 {
     private const int MarksMax = 1024;

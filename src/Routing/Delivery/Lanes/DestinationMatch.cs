@@ -1,7 +1,8 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Matches the destination of a host with one of the writers. A module or <c>remotecfg</c> prefixes the ids of
-/// its components, so component and label decide.</summary>
+/// <summary>Finds the destination in the writers' configuration that corresponds to a destination of a host. A module
+/// or <c>remotecfg</c> adds a prefix to the ids of its components, so ids are compared by component and label, such as
+/// <c>loki.write.default</c>.</summary>
 internal static class DestinationMatch
 {
     /// <returns>The candidate with the same id. Otherwise the top-level or only candidate with the same component and

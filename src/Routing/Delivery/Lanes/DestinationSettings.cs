@@ -69,14 +69,17 @@ public sealed record EndpointSettings
     /// earlier ones.</summary>
     internal KnownUrl? Url { get; init; }
 
-    /// <summary>Whether late and fast streams get the requests and queries that prove their delivery to Loki.</summary>
+    /// <summary>Whether streams with old lines or a high rate get requests of their own, and queries if necessary. In a
+    /// shared request, Loki could reject their lines without reporting it.</summary>
     internal bool ProvesPushes { get; init; } = true;
 
-    /// <summary>Whether lines that Loki rejects as too far behind are sent again in a stream for their hour.</summary>
+    /// <summary>Whether lines that Loki rejects as too far behind are sent again in a separate stream for their hour or
+    /// day.</summary>
     internal bool TimeSharding { get; init; }
 
-    /// <summary>The minimum rate at which a backlog of traces is sent after an outage, for the whole fleet; 0 for no
-    /// pacing.</summary>
+    /// <summary>The rate at which the whole fleet sends a backlog of traces after an outage; 0 for no pacing. The real
+    /// rate is higher if many new traces arrive, and can be lower unless <see cref="IsPaceConfigured"/> is
+    /// true.</summary>
     internal int BacklogTracesPerSecond { get; init; }
 
     /// <summary>Whether <see cref="BacklogTracesPerSecond"/> was set explicitly.</summary>
@@ -155,8 +158,9 @@ public sealed record DestinationSettings
     /// writer.</summary>
     public int Partitions { get; init; } = 1;
 
-    /// <summary>The generation of the partitions. It is 0, or their number if <c>min_shards</c> has changed, so that
-    /// the new lanes wait for the old ones. See <see cref="PartitionNumber"/>.</summary>
+    /// <summary>Distinguishes the current partitions from those before a change of <c>min_shards</c>, so that the new
+    /// lanes wait for the old ones. It is the number of partitions after such a change, and otherwise 0. See
+    /// <see cref="PartitionNumber"/>.</summary>
     internal int Layout { get; init; }
 
     internal int GetPartition(LabelSet stream) =>
@@ -168,8 +172,8 @@ public sealed record DestinationSettings
     /// <summary>Chooses one endpoint for each OTLP record; null if every endpoint gets all records.</summary>
     internal RecordRouter? Router { get; init; }
 
-    /// <summary>The value of a received OTLP request that becomes its tenant; null if requests have no
-    /// tenant.</summary>
+    /// <summary>Selects the header or user name of a received OTLP request that is stored as its tenant; null if
+    /// requests have no tenant.</summary>
     internal PassedValue? Passed { get; init; }
 
     /// <summary>How long a stop waits for writers that make progress; the rest stays in the spool.</summary>

@@ -81,7 +81,8 @@ public static class DropReason
     internal static bool IsRejection(string reason) => reason is IngesterError or RateLimited or IngestionBlocked
         or TenantRefused or PartlyStored or Unconfirmed or StreamLimitReached or ServerError;
 
-    /// <summary>Whether the configuration asks for drops with this reason. All other reasons are failures.</summary>
+    /// <summary>Whether the metrics count a drop with this reason as intentional, and not as a failure. Except for
+    /// <see cref="NoLabels"/>, the configuration asks for these drops.</summary>
     public static bool IsOnPurpose(string reason) =>
         reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels or BacklogFull
             or SeriesLimit;

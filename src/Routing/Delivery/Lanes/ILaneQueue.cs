@@ -36,7 +36,8 @@ internal interface ILaneQueue
     /// <inheritdoc cref="SourceBacklog.InputTime"/>
     TimeSpan? InputTime => null;
 
-    /// <summary>How many more streams of the taken fragments can be set aside.</summary>
+    /// <summary>How many more streams can be set aside. A stream for which the endpoint keeps returning 500 is set
+    /// aside in a queue of its own, so that it does not block the lane.</summary>
     int SetAsideRoom => 0;
 
     /// <summary>Whether the progress of the taken fragments outlives their runner, so that a stop need not wait for
@@ -81,8 +82,8 @@ internal interface ILaneQueue
     /// stream that the taken fragments lack. The entry also stays in the queue.</summary>
     ValueTask<Fragment?> FindWitnessAsync(CancellationToken cancel) => default;
 
-    /// <summary>Sets streams aside, and returns all taken fragments to the queue. They are later taken again without
-    /// these streams, and in doubt.</summary>
+    /// <summary>Moves streams for which the endpoint keeps returning 500 to queues of their own, and returns all taken
+    /// fragments to this queue. The fragments are later taken again without these streams, and in doubt.</summary>
     bool TrySetAside(IReadOnlyCollection<string> streams) => false;
 
     /// <summary>Called after a 500. If the taken fragments belong to a set-aside stream of a host, returns them to the

@@ -12,7 +12,8 @@ internal sealed record KnownUrl(SuccessHistory History, string Key)
     /// writers.</summary>
     public string EndpointKey { get; init; } = Key;
 
-    /// <summary>The id of the endpoint's lane for data without a tenant, by which remedies name the URL.</summary>
+    /// <summary>The id of the endpoint's lane for data without a tenant. A remedy such as <c>weir lanes accept LANE</c>
+    /// uses this id to refer to the URL.</summary>
     public string Lane { get; init; } = "";
 
     public FragmentKind Wire { get; init; }

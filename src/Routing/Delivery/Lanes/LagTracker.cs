@@ -7,7 +7,8 @@ internal enum LagTrend
     /// <summary>The data is recent, or there is no verdict yet.</summary>
     None = 0,
 
-    /// <summary>The backlog shrinks and has not been a problem, as during a first read.</summary>
+    /// <summary>The backlog shrinks and has not been a problem, as when Weir reads large existing files for the first
+    /// time.</summary>
     CatchingUp = 1,
 
     /// <summary>The backlog shrinks, after the lane was <see cref="Behind"/>.</summary>
@@ -59,7 +60,8 @@ internal sealed class LagTracker(TimeProvider time)
     public void Update(long backlogBytes, TimeSpan lag, bool isTroubled)
     {
         if (IsSampleDue) _samples.Add(new Sample(time.GetTimestamp(), backlogBytes));
-        // Compare with the backlog of half the lag ago. That skips the growth of a first read, and evens out bursts.
+        // Compare with the backlog of half the lag ago. That evens out bursts, and skips the initial growth when Weir
+        // reads large existing files for the first time.
         var window = lag / 2 < LagMax ? lag / 2 : LagMax;
         while (_samples.Count > 1 && time.GetElapsedTime(_samples[1].At) >= window) _samples.RemoveAt(0);
 

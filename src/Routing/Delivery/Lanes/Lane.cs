@@ -20,8 +20,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     /// MiB.</summary>
     private const int ReadBytesMax = 512 * 1024;
 
-    /// <summary>The read size for lanes whose writers take at least this many bytes of lines at a time. Only a few
-    /// lanes may use it at once.</summary>
+    /// <summary>The read size for catching up on old lines, and for lanes whose writers take at least this many bytes
+    /// of lines at a time. Only a few lanes may use it at once.</summary>
     private const int LargeReadBytesMax = 6 * ReadBytesMax;
 
     private const int ReadFragmentsMax = 256;
@@ -30,11 +30,12 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     /// second.</summary>
     private const int LargeReadFragmentsMax = 1000;
 
-    /// <summary>Bytes of lines from which a late fragment looks like the first read of old files.</summary>
+    /// <summary>A fragment with old lines that has at least this many bytes of lines probably comes from existing files
+    /// that are being read for the first time.</summary>
     private const int BulkLineBytes = 64 * 1024;
 
-    /// <summary>Lets the other files of a first read arrive, so that the lines of a stream are sorted together.
-    /// </summary>
+    /// <summary>How long the runner waits before it takes old lines from files that are being read for the first time.
+    /// Lines from the other files can arrive meanwhile, so that the lines of a stream are sorted together.</summary>
     private static readonly TimeSpan GatherTime = TimeSpan.FromSeconds(1.5);
 
     private static readonly TimeSpan GatherAgainAfter = TimeSpan.FromSeconds(30);
@@ -265,7 +266,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             bool isInDoubt;
             lock (_gate)
             {
-                // Such a fragment has arrived after the barrier was checked, so check again.
+                // A fragment beyond the barrier has arrived since the barrier was checked, so check again.
                 if (_ready.TryPeek(out var first) && first.Id > barrier) continue;
                 isInDoubt = Take(taken, limit, barrier);
                 after = _cursors.LoadedTo;
@@ -332,7 +333,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
                 Release(fragment);
             }
 
-            // Fragments that the disk has lost are never acknowledged.
+            // Reset the counts once the newest fragment is acknowledged. They could otherwise stay above zero, because
+            // fragments that the disk has lost are never acknowledged.
             if (_ready.Count == 0 && _cursors.AcknowledgedTo >= _cursors.LastId)
             {
                 _fragments = 0;
@@ -420,7 +422,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <summary>Waits while the first fragment in memory is behind the barrier of the group.</summary>
+    /// <summary>Waits while the first fragment in memory has to wait for older fragments in other lanes of the
+    /// <see cref="LaneGroup"/>, which keeps each stream in order.</summary>
     /// <returns>The highest id that the runner may take.</returns>
     private async ValueTask<long> PassBarrierAsync(CancellationToken cancel)
     {
@@ -463,13 +466,15 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <returns>The next fragment in memory, if it is late.</returns>
+    /// <returns>The next fragment in memory, if it has an entry older than <see cref="TakeLimit.LateAfter"/>; otherwise
+    /// null.</returns>
     private Fragment? FindLate(TakeLimit limit)
     {
         lock (_gate) return _ready.TryPeek(out var next) && limit.IsLate(next, time.GetUtcNow()) ? next : null;
     }
 
-    /// <summary>Brings the fragments of a catch-up into memory.</summary>
+    /// <summary>Loads more fragments into memory when the next one has old lines, so that the runner can take many of
+    /// them at once.</summary>
     private async ValueTask GatherAsync(FragmentFacts first, TakeLimit limit, CancellationToken cancel)
     {
         var spansTime = first.TimestampMax - (double)first.TimestampMin > 60.0 * UnixNanoseconds.PerSecond;
@@ -482,7 +487,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             var loaded = _ready.Sum(fragment => (long)fragment.Facts.UncompressedLength);
             if (!_cursors.IsSpilled || loaded >= limit.CatchUpBytes) return;
-            // Fragments from the spool cannot follow those in the window, so all of them are read.
+            // In memory, fragments from the spool must precede those that count against the window. So release the
+            // queued fragments, and read them from the spool too.
             Release();
             after = _cursors.LoadedTo;
             until = _cursors.LastId;

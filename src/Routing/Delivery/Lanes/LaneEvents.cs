@@ -41,10 +41,12 @@ internal sealed class LaneEvents(NodeEvents node)
     internal LaneMetrics MetricsOf(LaneKey lane, string host, string tenant)
     {
         var component = lane.Destination;
-        // Spans that reach the decision of tail sampling are not sent yet. The exporter counts those that are kept.
+        // This lane only feeds tail sampling, so its spans are counted in a registry that is not exported. The exporter
+        // counts the spans that the sampling keeps.
         var families = lane.Endpoint == LaneKey.Decision
             ? PushFamilies.OfTelemetry(new MetricRegistry(), "spans") : FamiliesOf(component);
-        // Create the failure series without a reason, because Alloy's alerts add it to the sent records by label.
+        // Create the failure series with an empty reason label. Alloy's alerts add the failed records to the sent ones,
+        // which requires two series with the same labels.
         if (families.IsTelemetry) families.FailedEntries!.With(component, host, tenant, "");
         // Export 0 before anything is rejected, because a dashboard panel without data looks broken.
         (families.FailedEntries ?? families.DroppedEntries).With(component, host, tenant, DropReason.IngesterError);

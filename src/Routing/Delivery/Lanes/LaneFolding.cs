@@ -13,7 +13,8 @@ internal static class LaneFolding
         var folded = new List<LaneStatus>();
         foreach (var whole in lanes.GroupBy(lane => lane.Lane.Whole))
         {
-            // Report the storms once, on the shard with the largest backlog, because a storm can span several shards.
+            // Report the storms once, on the partition with the largest backlog, because a storm can span several
+            // partitions.
             List<LaneStatus> shards = [.. whole.GroupBy(GetShownKey).Select(Sum)];
             var largest = shards.IndexOf(shards.MaxBy(shard => shard.BacklogBytes)!);
             shards[largest] = shards[largest] with { Storms = findStorms([.. whole]) };

@@ -3,8 +3,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>The lanes of one endpoint and tenant, and the barrier between them: a lane sends a fragment only after the
-/// lanes that it follows have settled all older ones.</summary>
+/// <summary>The lanes of one endpoint and tenant, and the barrier that keeps a stream in order when it moves between
+/// them, for example to a side lane. The new lane sends a fragment only after the lanes that its streams may have come
+/// from have finished all older fragments.</summary>
 /// <remarks>The oldest fragment of a group waits for nothing, so every barrier ends. One caller at a time adds or
 /// removes lanes, and any thread may read.</remarks>
 /// <seealso href="docs/decisions/0088-side-lanes.md"/>
@@ -27,7 +28,8 @@ internal sealed class LaneGroup
     public IEnumerable<Lane> ListAhead(int partition) => _lanes.Where(lane =>
         (lane.Key.Partition == partition || PartitionNumber.Follows(partition, lane.Key.Partition)) && !lane.IsEmpty);
 
-    /// <returns>The highest id that a partition may send, among the fragments that it had before this call.</returns>
+    /// <returns>The highest fragment id that a partition may send without overtaking older fragments of other lanes.
+    /// The result is valid only for the fragments that the partition had before this call.</returns>
     public long FindBarrier(int partition)
     {
         var barrier = long.MaxValue;

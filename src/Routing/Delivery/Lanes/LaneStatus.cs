@@ -33,10 +33,11 @@ public enum LaneState : byte
 
 /// <summary>The state of a lane.</summary>
 /// <param name="BacklogBytes">The compressed size of the backlog.</param>
-/// <param name="OldestAge">The age of the oldest fragment in the backlog, in whole seconds; zero if there is no
+/// <param name="OldestAge">The approximate age of the oldest fragment in the backlog; zero if there is no
 /// backlog.</param>
 /// <param name="BytesPerSecond">Compressed bytes acknowledged, averaged over about the last half minute.</param>
-/// <param name="LastError">The last failure or rejection; empty if a push has succeeded since.</param>
+/// <param name="LastError">The text of an unresolved failure, or of the main recent rejection; empty if there is
+/// neither.</param>
 /// <param name="NextAttemptAt">The time of the next retry; null if the lane is not waiting for one.</param>
 public sealed record LaneStatus(
     LaneKey Lane, LaneState State, long BacklogFragments, long BacklogBytes, TimeSpan OldestAge,
@@ -69,7 +70,8 @@ public sealed record LaneStatus(
     /// <summary>Entries that <c>drop_oldest</c> has dropped since the lane was last empty.</summary>
     public long DroppedEntries { get; init; }
 
-    /// <summary>The stream or series of a set-aside lane; "" for an ordinary lane.</summary>
+    /// <summary>The stream or series for which this lane was created, because the endpoint keeps returning 500 for it;
+    /// "" for an ordinary lane.</summary>
     public string SetAsideStream { get; init; } = "";
 
     /// <summary>The services that are delayed in this lane's side lanes, largest backlog first.</summary>

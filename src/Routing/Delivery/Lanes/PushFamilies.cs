@@ -33,7 +33,8 @@ internal sealed record PushFamilies(
 
     private static readonly double[] Ages = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800, 7200];
 
-    // Creates the families for lines. As in Alloy, only their histograms have a tenant label, which makes many series.
+    // Creates the families for lines. As in Alloy, their histograms have a tenant label. The histograms of the other
+    // signals have none, because that label makes many series.
     public static PushFamilies OfLines(MetricRegistry metrics) => new(
         metrics.Counter("loki_write_sent_bytes_total", "Compressed bytes that endpoints accepted.",
             "component_id", "host", "tenant"),

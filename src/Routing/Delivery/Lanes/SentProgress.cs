@@ -2,8 +2,9 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>How far a lane has sent its samples. Endpoints on one server share a series, so the lane keeps its own
-/// value, and <see cref="RemoteWriteGauges"/> sets the series.</summary>
+/// <summary>How far a lane has sent its samples. Endpoints on one server share one series of the gauge for the newest
+/// sent timestamp. So each lane keeps its own value here, and <see cref="RemoteWriteGauges"/> combines the values into
+/// that series.</summary>
 internal sealed class SentProgress(Metric series)
 {
     public Metric Series { get; } = series;

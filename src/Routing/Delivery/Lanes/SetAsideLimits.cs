@@ -1,6 +1,7 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Limits for the streams or series that one lane sets aside.</summary>
+/// <summary>Limits for the streams or series that one lane sets aside. A stream for which the endpoint keeps returning
+/// 500 is set aside in a queue of its own, so that it does not block the lane.</summary>
 /// <seealso href="docs/reference/answers.md"/>
 internal static class SetAsideLimits
 {

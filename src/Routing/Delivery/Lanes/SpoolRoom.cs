@@ -6,15 +6,15 @@ namespace Weir.Routing.Delivery.Lanes;
 /// flowing.</summary>
 internal readonly record struct SpoolRoom(SpoolUsage Usage)
 {
-    // The reserve is a quarter of the budget up to this size. It fits four full segment files, because the newest file
-    // is not reclaimed and commits are in progress.
+    // The reserve of a small budget is a quarter of the budget, but at most this many bytes. That is room for four full
+    // segment files, because the newest file is not reclaimed and commits are in progress.
     private const long SmallReserveMax = 64L << 20;
 
     /// <summary>The reserve in bytes: a tenth of a large budget, or a quarter of a small one.</summary>
     public long Reserve => Math.Max(Usage.BytesMax / 10, Math.Min(Usage.BytesMax / 4, SmallReserveMax));
 
-    /// <summary>A quarter of the reserve. Dropping begins this many bytes before the reserve, and once this much of the
-    /// reserve is used, only empty lanes get new data.</summary>
+    /// <summary>A quarter of the reserve. <c>drop_oldest</c> begins to drop when fewer than this many bytes are left
+    /// for backlogs. Once this much of the reserve is used, only empty lanes get new data.</summary>
     public long Margin => Reserve / 4;
 
     public long Used => Usage.Bytes - Usage.FreedBytes;

@@ -10,8 +10,8 @@ internal sealed record Storm(
     string Service, string Source, IReadOnlyList<LabelSet> Streams, IReadOnlyList<LabelSet> Others, long BacklogBytes,
     double BytesPerSecond)
 {
-    /// <summary>Whether the service writes far more than before, or than a working endpoint accepts. Otherwise an
-    /// outage or a first read has caused the backlog, and no storm is reported.</summary>
+    /// <summary>Whether the service writes far more than before, or more than a working endpoint accepts. Otherwise the
+    /// backlog comes from an outage or from reading old lines, and no storm is reported.</summary>
     public bool IsRise { get; init; }
 
     public double InputBytesPerSecond { get; init; }

@@ -22,7 +22,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
     private readonly SuccessRows _rows = new(positions, time);
     // lanes that keep their data after a suspicious success
     private readonly Dictionary<string, Suspect> _suspects = [];
-    // The URLs of lanes that keep sending, by lane id, so that an operator can still vouch for them.
+    // The URLs of lanes that keep sending after a doubtful success, by lane id, so that `weir lanes accept` finds them
+    // too.
     private readonly Dictionary<string, KnownUrl> _acceptable = [];
     private readonly Dictionary<string, Retest> _retests = []; // by URL
 
@@ -137,7 +138,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         }
     }
 
-    /// <summary>Lets an operator vouch for the URL by this lane's id, although the lane does not wait.</summary>
+    /// <summary>Lets an operator confirm with <c>weir lanes accept</c> and this lane's id that the URL is a real
+    /// receiver, although the lane is not blocked.</summary>
     public void AllowAccept(KnownUrl url, string lane)
     {
         lock (_gate)

@@ -4,8 +4,9 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>How one URL reports success. Immutable.</summary>
-/// <remarks>A gateway can route the tenants of one URL to different receivers, so other responses can be learned per
-/// lane. When a lane gets the usual response, only the lanes that learned another one themselves keep it.</remarks>
+/// <remarks>A gateway can route the tenants of one URL to different receivers, so further success responses can be
+/// learned. A response that one lane learns is at first valid for all lanes. Once any lane gets the usual response, the
+/// learned response stays valid only for the other lanes that learned it themselves.</remarks>
 /// <param name="Usual">The URL's first success response that was empty or a valid message of the protocol.</param>
 /// <seealso href="docs/formats/successes.md"/>
 internal sealed record SuccessRecord(SuccessShape Usual)

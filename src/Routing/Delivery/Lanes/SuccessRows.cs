@@ -82,7 +82,8 @@ internal sealed class SuccessRows
         return true;
     }
 
-    /// <summary>Passes on the present rows, and every later change.</summary>
+    /// <summary>Passes the present rows and every later change to a callback, for sharing with the other writers. The
+    /// rows of <see cref="TryMarkConfigured"/> concern only this node, and are left out.</summary>
     public void ShareWith(Action<SuccessRow> share)
     {
         _share = share;

@@ -6,8 +6,9 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>Limits how much a runner takes for one push or offer. It always gets at least one fragment.</summary>
 internal readonly record struct TakeLimit(int LineBytes)
 {
-    /// <summary>How many batches of late lines a runner takes at once. Taking more saves requests, because each late
-    /// stream needs its own in every push.</summary>
+    /// <summary>A runner takes up to this many times its usual push size at once if the lines are older than
+    /// <see cref="LateAfter"/>. That saves requests, because each stream with such lines needs its own request in every
+    /// push.</summary>
     public const int CatchUpBatches = 16;
 
     /// <summary>The most uncompressed bytes of late lines that a runner takes at once.</summary>

@@ -12,8 +12,9 @@ internal enum EndpointCondition
     Stopped,
 }
 
-/// <summary>Measures the input of a side lane since it last kept up, to distinguish a storm from an outage or a first
-/// read, which also cause backlogs. Times are as in <see cref="StreamInput.At"/>. Not thread-safe.</summary>
+/// <summary>Measures the input of a side lane since it last kept up. That distinguishes a storm from an outage and from
+/// reading old lines, which also cause backlogs. Times are as in <see cref="StreamInput.At"/>. Not
+/// thread-safe.</summary>
 /// <param name="earlierRate">The service's rate before the backlog began, in bytes of lines per second; null if it is
 /// unknown.</param>
 /// <param name="isRestored">The backlog began before the node started.</param>

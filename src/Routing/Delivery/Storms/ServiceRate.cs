@@ -1,7 +1,8 @@
 namespace Weir.Routing.Delivery.Storms;
 
 /// <summary>The lines of one stream in a batch.</summary>
-/// <param name="IsOld">Whether the lines were written well before they were read, as in a first read.</param>
+/// <param name="IsOld">Whether the lines were written well before they were read, as when Weir reads an existing file
+/// for the first time.</param>
 /// <param name="At">Seconds since the node started.</param>
 internal readonly record struct StreamInput(string Service, long Bytes, bool IsOld, double At);
 

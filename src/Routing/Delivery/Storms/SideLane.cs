@@ -20,7 +20,8 @@ internal sealed class SideLane(int number, BacklogGrowth growth)
     /// <summary>Bytes of all lines that were sent to this side lane.</summary>
     public long Bytes { get; set; }
 
-    /// <summary><see cref="Bytes"/> at the last check whether its streams can return.</summary>
+    /// <summary>The value of <see cref="Bytes"/> at the last check whether the streams can return to the shared
+    /// lane.</summary>
     public long CheckedBytes { get; set; }
 
     /// <summary>The number of batch parts that were directed to this side lane and have not reached a builder

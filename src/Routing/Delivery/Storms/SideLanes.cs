@@ -114,7 +114,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
         return storms.FindAll(storm => storm.BacklogBytes >= storms[0].BacklogBytes / NamedPart);
     }
 
-    /// <summary>Returns calm streams to their shared lanes, and forgets idle tenants. Call it every minute.</summary>
+    /// <summary>Closes the side lanes that now get little input, so that their streams return to the shared lanes, and
+    /// forgets idle tenants. Call it every minute.</summary>
     public async ValueTask ExpireAsync(CancellationToken cancel)
     {
         TenantStreams[] tenants;
@@ -190,8 +191,8 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
             while (FindAge() is not null) await Task.Delay(ClosingPoll, time, either.Token);
             streams.EndClosing(isEmpty: true);
 
-            // Wait until the side lane's records are deleted from the spool. That takes two steps between commits, as
-            // the first may precede the deletion. Unlike a flush, steps need no free space.
+            // Wait until a commit has deleted the side lane's records from the spool. Wait twice, because the first
+            // wait may end before that commit. Unlike FlushAsync, this needs no free space in the spool.
             for (var step = 0; step < 2; step++) await committer.RunBetweenCommitsAsync(() => default, cancel);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

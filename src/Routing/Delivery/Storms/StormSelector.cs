@@ -12,7 +12,8 @@ internal static class StormSelector
     /// <summary>The maximum length of a selector. Percent-encoded, it still fits in a request line of 8 KiB.</summary>
     public const int LengthMax = 2000;
 
-    /// <param name="omitted">Labels that the streams do not have yet where the selector is applied.</param>
+    /// <param name="omitted">Labels that the selector must not use, because the streams get them only after the
+    /// selector is applied. For example, a stage does not see the destination's external labels.</param>
     /// <returns>A selector for all heavy streams or, if none fits, for as many of the first ones as possible. Empty if
     /// there is none.</returns>
     public static string Create(IReadOnlyList<LabelSet> heavy, IReadOnlyList<LabelSet> others, Label[] omitted)

@@ -7,8 +7,9 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Storms;
 
 /// <summary>Decides which streams of one destination and tenant go to side lanes. Thread-safe.</summary>
-/// <remarks>A stream may move to a side lane at any time, because the barrier keeps its new lines behind its older
-/// ones. The shared lane has no barrier, so a stream returns only when its side lane is empty.</remarks>
+/// <remarks>A stream may move to a side lane at any time, because a side lane waits for the older fragments of the
+/// shared lane (see <see cref="LaneGroup"/>). The shared lane does not wait for side lanes, so a stream returns only
+/// when its side lane is empty.</remarks>
 /// <seealso href="docs/decisions/0088-side-lanes.md"/>
 internal sealed class TenantStreams(string destination, string tenant, SideLanes node)
 {
@@ -16,8 +17,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     private const int QuietStreamsMax = 256;
     private const int ServicesMax = 1024;
 
-    // Fractions of the backlog threshold for side lanes: the backlog is measured after each 1/16 of it in input, and a
-    // heavy stream must have at least 1/4 of it.
+    // Divisors of the backlog threshold at which streams move to side lanes. The backlog is measured again whenever
+    // 1/16 of the threshold has arrived. A stream counts as heavy only if it has added at least 1/4 of the threshold.
     private const int ReviewPart = 16;
     private const int HeavyPart = 4;
     private const int MeteredThresholds = 16;
@@ -176,7 +177,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
         }
     }
 
-    /// <summary>Only the first call after <see cref="TryBeginClosing"/> has an effect.</summary>
+    /// <summary>Ends the closing of a side lane, and lets the lines that were held back continue. Only the first call
+    /// after <see cref="TryBeginClosing"/> has an effect.</summary>
     /// <param name="isEmpty">True if all lines of the side lane are settled, so that its streams return to the shared
     /// lane.</param>
     public void EndClosing(bool isEmpty)
