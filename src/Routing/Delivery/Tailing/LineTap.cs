@@ -62,7 +62,8 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     {
         var stream = Describe(run[0].Labels);
         var key = (destination, tenant, Source: stream.Key + EntrySource.GetKey(batch.Metadata(run[0])));
-        // Read an unselected stream only if its source is already followed: it may continue a selected entry.
+        // Skip a stream that the selector does not match, unless its source is already tracked. In that case, its lines
+        // may continue a multi-line entry that began in a selected stream.
         if (!_sources.TryGetValue(key, out var source))
         {
             if (!stream.IsSelected) return;
@@ -137,8 +138,9 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         else if (readsEntries && source.IsOpen) source.Hold(line, text);
     }
 
-    /// <summary>Buffers a line if the limits allow it. They are checked at an entry's first line, so that an entry is
-    /// sent whole or not at all.</summary>
+    /// <summary>Buffers a line for sending, or counts it as lost. The rate limit and
+    /// <see cref="TailLimits.PendingBytesMax"/> are checked once for each multi-line entry, so that they do not cut an
+    /// entry in two. Only <see cref="TailLimits.PendingEntryBytesMax"/> can do that.</summary>
     private void Offer(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
     {
         lock (_gate)

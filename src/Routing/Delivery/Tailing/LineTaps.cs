@@ -75,9 +75,10 @@ public sealed class LineTaps(TimeProvider time)
         }
     }
 
-    /// <summary>Passes a batch to the open tails. Its entries must have their final labels.</summary>
-    /// <param name="tenants">The tenant of each target.</param>
-    /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>
+    /// <summary>Passes a batch to the open tails. The batch's entries must have their final labels.</summary>
+    /// <param name="tenants">Returns the tenant for a value of <paramref name="targetOf"/>.</param>
+    /// <param name="targetOf">For each entry, the index of the fragment builder that gets it; -1 if the entry is
+    /// dropped.</param>
     internal static void Show(
         LineTap[] taps, LogBatch batch, string destination, ReadOnlySpan<int> targetOf, Func<int, string> tenants)
     {

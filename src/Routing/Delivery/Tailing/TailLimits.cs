@@ -22,8 +22,9 @@ public static class TailLimits
     /// which is 1.3 MB per second. Further lines are left out of the tail, and counted.</summary>
     public const int PendingBytesMax = 256 << 10;
 
-    /// <summary>The higher limit up to which entries that have already begun are completed. It fits 1,000 lines with
-    /// their labels.</summary>
+    /// <summary>The most bytes that one tail buffers per send interval. Above <see cref="PendingBytesMax"/>, only the
+    /// remaining lines of multi-line entries that have already begun are added. The limit fits 1,000 lines with their
+    /// labels.</summary>
     internal const int PendingEntryBytesMax = 3 * PendingBytesMax;
 
     /// <summary>A tail's unused rate accumulates for this long, to allow a burst.</summary>

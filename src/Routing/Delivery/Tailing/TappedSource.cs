@@ -4,7 +4,7 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Delivery.Tailing;
 
-/// <summary>What a tail has decided about an entry.</summary>
+/// <summary>Whether a live tail sends the current multi-line entry of a source.</summary>
 internal enum TappedEntry : byte
 {
     /// <summary>No line has matched yet.</summary>
@@ -22,7 +22,8 @@ internal enum TappedEntry : byte
 /// <summary>A line that a tail may send.</summary>
 internal readonly record struct TappedLine(LabelSet Stream, long Timestamp, LineLevel Level, bool IsMatch);
 
-/// <summary>The current entry of one source in a tail. Callers hold <see cref="Gate"/>.</summary>
+/// <summary>The state that a live tail keeps for the multi-line entry that one source is currently writing. Callers
+/// hold <see cref="Gate"/>.</summary>
 internal sealed class TappedSource(string destination, string tenant, ulong key)
 {
     /// <summary>A buffer above this size is released when its entry ends.</summary>
@@ -48,7 +49,8 @@ internal sealed class TappedSource(string destination, string tenant, ulong key)
     /// <summary>The id of the current entry; 0 until the entry is sent.</summary>
     public ulong EntryId { get; set; }
 
-    /// <summary>A line of the entry has passed the filter, apart from its level.</summary>
+    /// <summary>Whether a line of the current entry has matched the tail's filter, not counting the filter's condition
+    /// on the level.</summary>
     public bool HasMatch { get; set; }
 
     /// <summary>The number of the send interval in which the source last had a line.</summary>

@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>One backend's share of the fragments that a <see cref="LaneMover"/> has taken. The backend's writer sees it
-/// as a queue with a single push.</summary>
+/// <summary>The part of a backlog that a <see cref="LaneMover"/> sends to one load balancing backend. To that backend's
+/// lane writer, it looks like a queue that holds a single push.</summary>
 /// <param name="parts">The fragments. This class does not release them: they were created for this push, or the mover
 /// holds them.</param>
 internal sealed class BackendShare(LaneKey key, List<Fragment> parts, LaneRefusals refusals) : ILaneQueue

@@ -8,19 +8,22 @@ namespace Weir.Routing.Delivery.Writers;
 /// itself.</summary>
 public abstract record FragmentRoute
 {
-    /// <summary>The placeholder endpoint name for which builders seal fragments.</summary>
+    /// <summary>The endpoint name that new fragments get in place of a real endpoint, which stands for the fleet's
+    /// writers or its broker.</summary>
     internal abstract string Placeholder { get; }
 
     /// <summary>Returns the fleet's endpoints, to which a destination's fragments are assigned when they are stored. If
-    /// it is empty, they stay with the placeholder.</summary>
+    /// the list is empty, the fragments keep the endpoint name <see cref="Placeholder"/>.</summary>
     internal virtual IReadOnlyList<EndpointRoute> GetRoutes(string destination) => [];
 
-    /// <summary>Notes a destination of the node's own configuration.</summary>
+    /// <summary>Records which endpoints a destination has in this node's own configuration, so that they can be matched
+    /// with the fleet's endpoints.</summary>
     internal virtual void Declare(string destination, DestinationSettings settings)
     {
     }
 
-    /// <summary>Returns the endpoint names whose lanes have to be empty before this lane is forwarded.</summary>
+    /// <summary>Returns the former names of the lane's endpoint. The lanes under those names have to be empty before
+    /// this lane is forwarded.</summary>
     internal virtual IReadOnlyList<string> FormerNamesOf(LaneKey lane) => [];
 
     internal virtual bool Forwards(LaneKey lane) => lane.Endpoint == Placeholder;

@@ -89,7 +89,8 @@ internal abstract class LaneRunner(
         Progress.Sending(InFlight.Count);
     }
 
-    /// <param name="least">An operator can end the delay early, but not before this time.</param>
+    /// <summary>Waits before a retry.</summary>
+    /// <param name="least">The minimum wait, which applies even if an operator ends the delay early.</param>
     protected async Task DelayAsync(TimeSpan delay, CancellationToken cancel, TimeSpan least = default)
     {
         if (delay < ReleaseAfter)

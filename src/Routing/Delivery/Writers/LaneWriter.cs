@@ -91,8 +91,8 @@ internal sealed class LaneWriter : LaneRunner
         InFlight.Clear();
     }
 
-    /// <summary>Counts lines that were sent to an unverified URL. The endpoint's warning ends when the URL is
-    /// corrected, but these lines stay in doubt.</summary>
+    /// <summary>Counts lines as unverified that were sent to a URL that accepts any request. The warning about the URL
+    /// ends when the URL is corrected, but it stays unknown whether these lines were stored.</summary>
     /// <param name="lines">The number of lines, without those that the backend has already reported as
     /// unverified.</param>
     private void NoteUnverified(long lines)

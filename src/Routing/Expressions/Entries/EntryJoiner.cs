@@ -29,7 +29,9 @@ internal struct EntryJoiner
     private bool _isObject; // the entry is a record that is printed over several lines
     // the indentation of the top-level fields of a multi-line record; 0 before the first field
     private int _memberIndent;
-    private bool _rejectsTrace; // the entry is a routine line, so a following stack trace starts its own entry
+    // Set if the first line has a LinePrefix, and is below warn or a warning that mentions no failure. A following
+    // stack trace then starts its own entry.
+    private bool _rejectsTrace;
 
     /// <summary>The level that the text of the current entry states: that of its first line, else of its trace. An
     /// indented line that states a warning or an error raises a lower one.</summary>
@@ -41,11 +43,13 @@ internal struct EntryJoiner
     /// <inheritdoc cref="TraceGrammar.IsInTrace"/>
     public readonly bool IsInTrace => _grammar.IsInTrace;
 
-    /// <summary>Whether the last line continued its entry by one of the extended rules: after a
-    /// <see cref="LinePrefix"/>, as part of an exception's message, or in a logger's own layout.</summary>
+    /// <summary>Whether the last line continued its entry after a <see cref="LinePrefix"/>, as part of an exception's
+    /// message, or in one of the <see cref="LoggerLayouts"/>. Valid only if <see cref="Add"/> has returned
+    /// true.</summary>
     public bool IsExtended { readonly get; private set; }
 
-    /// <summary>The last line continued its entry in one of the <see cref="LoggerLayouts"/>.</summary>
+    /// <summary>Whether the last line continued its entry in one of the <see cref="LoggerLayouts"/>. Valid only if
+    /// <see cref="Add"/> has returned true.</summary>
     public bool IsInLayout { readonly get; private set; }
 
     /// <summary>Whether the line always begins a new entry, whatever precedes it.</summary>
@@ -149,7 +153,7 @@ internal struct EntryJoiner
         var shape = LineShape.Read(whole) with { Part = part };
         level = part >= TracePart.Traceback && shape.Level < LineLevel.Warn ? LineLevel.Error : shape.Level;
         // Parse the text after the prefix again, because the header of the program's own logger decides which lines may
-        // follow. Routine lines skip this second parse.
+        // follow. Lines below warn that mention no failure skip this second parse.
         if (level >= LineLevel.Warn || TraceGrammar.MentionsFailure(text)) shape = LineShape.Read(text);
         Begin(shape, text, prefix);
         _rejectsTrace = level < LineLevel.Warn || (level == LineLevel.Warn && !TraceGrammar.MentionsFailure(text));

@@ -18,8 +18,9 @@ internal struct EntryReader
     /// <inheritdoc cref="EntryJoiner.IsOpen"/>
     public readonly bool IsOpen => _levels.IsOpen;
 
-    /// <summary>The level of the current entry: its first line's. A later line can only raise a level below warn,
-    /// because a label that a regular expression took from a frame must not hide an error.</summary>
+    /// <summary>The level of the current entry, which is that of its first line. If it is below warn, a later line with
+    /// a higher level raises it. A later line never lowers it, because a level label that a regular expression took
+    /// from a stack frame must not hide an error.</summary>
     public LineLevel EntryLevel { get; private set; }
 
     /// <summary>Whether the line is a complete entry by itself, whatever lines precede and follow it.</summary>

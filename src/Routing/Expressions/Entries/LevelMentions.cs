@@ -34,7 +34,8 @@ internal static class LevelMentions
         Statement = 32,
         Clause = 64,
 
-        /// <summary>Part of a phrase with which a program reports its own threshold.</summary>
+        /// <summary>A word of a message in which a program reports its configured log level, as in "Logging initialized
+        /// (level: error)".</summary>
         Logging = 128,
     }
 
@@ -66,8 +67,8 @@ internal static class LevelMentions
             || (length > 0 && Classify(next[..length]).HasFlag(Cue.Continuation));
     }
 
-    /// <summary>Whether a sentence or a command-line option leads into the run of pairs that contains the level
-    /// key.</summary>
+    /// <summary>Whether the key=value pairs that contain the level key are part of a sentence or follow a command-line
+    /// option, as in "Starting with port=80 level=debug".</summary>
     public static bool IsIntroduced(ReadOnlySpan<byte> before)
     {
         var lead = TrimPairs(before);
@@ -75,8 +76,8 @@ internal static class LevelMentions
         lead = lead.TrimEnd(" {"u8);
         if (IsOption(lead[(lead.LastIndexOf((byte)' ') + 1)..])) return true;
 
-        // After a failure, the key does state the line's level, as in "Failed to rotate log level=error" and "Cannot
-        // load config: file=a level=error".
+        // In a message about a failure, the key does state the line's level, as in "Failed to rotate log level=error"
+        // and "Cannot load config: file=a level=error".
         var cues = FindCues(lead);
         var isFailure = cues.HasFlag(Cue.Failure);
         if (lead is [.., (byte)':']) return cues.HasFlag(Cue.Listing) && !isFailure;

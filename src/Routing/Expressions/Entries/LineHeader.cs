@@ -215,7 +215,7 @@ internal ref struct LineHeader
         var isTime = Timestamps.IsIn(text);
         var name = FindInGroup(text, isTime);
         if (isTime) NoteTime();
-        // only a default, because a word such as CONFIG may name a module
+        // Use the level only if no later field states one, because a word such as CONFIG may name a module.
         if (name.Spelling == LevelSpelling.Capitals) _default = name.Level;
         else if (name.Level != LineLevel.Unknown)
         {
@@ -226,8 +226,8 @@ internal ref struct LineHeader
         return isTime ? Field.Time : Field.Other;
     }
 
-    /// <summary>Reads a syslog priority. Notice and info are only a default, because programs that are unaware of
-    /// syslog get one of them for all their lines.</summary>
+    /// <summary>Reads a syslog priority. Notice and info apply only if the rest of the header states no level, because
+    /// programs that are unaware of syslog get one of these priorities for all their lines.</summary>
     private Field ReadPriority(int priority)
     {
         var level = LevelNames.OfSyslog(priority % 8);

@@ -3,8 +3,8 @@ using System.IO.Hashing;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>What a transport puts before every line of a trace: syslog's time, host, program and pid, and the id of a
-/// request as Rails writes it.</summary>
+/// <summary>The prefix that can precede every line of a stack trace: syslog's time, host, program and pid, and the
+/// request id that Rails writes.</summary>
 internal readonly ref struct LinePrefix
 {
     /// <summary>The length of a date such as <c>Jan 31 </c>, with its trailing space.</summary>

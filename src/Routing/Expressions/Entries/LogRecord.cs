@@ -16,7 +16,8 @@ internal ref struct LogRecord
     private const int DepthMax = 2;
 
     private LineLevel _level;
-    // the level from a field such as severity, which may describe the line's subject, so _level wins
+    // the level from a less certain field such as severity, which may describe an alert or a ticket instead of the
+    // line; used only if _level is unknown
     private LineLevel _fallback;
     private LineLevel _digit; // a level of one digit, which counts as a syslog severity only in GELF
     private LineLevel _priority; // the level from the journal's PRIORITY field
@@ -49,8 +50,9 @@ internal ref struct LogRecord
 
     private readonly bool HasText => _hasText || !Message.IsEmpty;
 
-    /// <summary>The level of a nested record. If this record has its own message or event, only an envelope such as
-    /// <c>log</c> counts, because any other object is the message's subject, such as a ticket.</summary>
+    /// <summary>The level of a record that is nested in this one. If this record has its own message or event, only a
+    /// record under a wrapper key such as <c>log</c> counts. Any other object is then data that the message is about,
+    /// such as a ticket with a severity.</summary>
     private readonly LineLevel NestedLevel => _enveloped != LineLevel.Unknown || HasText ? _enveloped : _nested;
 
     /// <summary>The level is a priority that the journal or a GELF sender has given to the message.</summary>

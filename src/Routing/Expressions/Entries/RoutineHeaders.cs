@@ -1,7 +1,7 @@
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>Learns how the routine lines of one source begin, such as <c>2026-01-31 08:00:00 INFO </c>. Comparing a
-/// line with those beginnings is much cheaper than reading its header. Not thread-safe.</summary>
+/// <summary>Learns how the trace, debug and info lines of one source begin, such as <c>2026-01-31 08:00:00 INFO </c>.
+/// Comparing a line with those beginnings is much cheaper than reading its header. Not thread-safe.</summary>
 internal sealed class RoutineHeaders
 {
     private const int ShapesMax = 4;
@@ -44,7 +44,8 @@ internal sealed class RoutineHeaders
         return true;
     }
 
-    /// <returns>The length of a header that has a time and ends with a routine level and a space; else 0.</returns>
+    /// <returns>The length of a header that has a time, and ends with the level trace, debug or info and a space. 0 if
+    /// the line has no such header, or if it must not be learned.</returns>
     private static int MeasureShape(ReadOnlySpan<byte> line)
     {
         var header = new LineHeader(line);

@@ -135,7 +135,8 @@ internal static class StackTraces
     /// <summary>Whether a trace or a crash starts with this text.</summary>
     public static bool IsStart(ReadOnlySpan<byte> text) => FindStart(text) >= TracePart.Traceback;
 
-    /// <summary>Whether a line is certainly a piece of a trace, and not a whole one.</summary>
+    /// <summary>Whether the text is a single line that only occurs as part of a longer stack trace, such as a frame or
+    /// <c>Caused by:</c>.</summary>
     public static bool IsInside(ReadOnlySpan<byte> line)
     {
         line = line.TrimEnd("\r\n"u8);
@@ -200,7 +201,8 @@ internal static class StackTraces
         line.IndexOf("error:  Uncaught "u8) > 0 || line.IndexOf("error: Uncaught "u8) > 0
         || (line.IndexOf("\"[object] ("u8) > 0 && line.IndexOf("\"}"u8) < 0);
 
-    /// <summary>Whether an exception's line is visibly only the start of its message.</summary>
+    /// <summary>Whether an exception's message evidently continues on the next line: the line ends with a colon, a
+    /// comma or an opening bracket, or announces validation errors.</summary>
     public static bool PromisesMore(ReadOnlySpan<byte> line) =>
         line.TrimEnd((byte)' ') is [.., (byte)':' or (byte)'[' or (byte)'{' or (byte)'(' or (byte)',']
         || line.IndexOf(" validation error"u8) > 0;
@@ -214,8 +216,9 @@ internal static class StackTraces
             && (length < 0 || line[length] == ':' || line[length..].StartsWith("<locals>"u8));
     }
 
-    /// <summary>A class with its package or module, alone or before a colon. After a message that announces a trace,
-    /// it is the exception, whatever its name: <c>org.apache.axis2.AxisFault: …</c>.</summary>
+    /// <summary>Whether the line starts with a class name that has a package or module, alone or before a colon. After
+    /// a warning or an error message, such a line counts as an exception even if the name does not end in Exception or
+    /// Error: <c>org.apache.axis2.AxisFault: …</c>.</summary>
     public static bool IsQualifiedClass(ReadOnlySpan<byte> line)
     {
         var name = TakeName(line);
@@ -236,7 +239,8 @@ internal static class StackTraces
             && !name.Contains((byte)':') && name[0] >= 'a' && name[^1] != '.';
     }
 
-    /// <summary>A Go function that no file name or host name resembles, so that it can be the first frame.</summary>
+    /// <summary>Whether the line is a Go function that cannot be mistaken for a file name or a host name, so that it
+    /// can be the first frame of a trace.</summary>
     public static bool IsFirstGoFunction(ReadOnlySpan<byte> line) =>
         IsGoFunction(line) && (line.IndexOf(".(*"u8) > 0 || line.StartsWith("github.com/"u8)
             || line.StartsWith("runtime."u8) || (line.StartsWith("main."u8) && line.Length > "main.cpp".Length));

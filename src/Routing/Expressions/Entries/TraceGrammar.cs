@@ -76,7 +76,8 @@ internal struct TraceGrammar
 
     private readonly bool WasIndented => _lastPart is TracePart.Indented or TracePart.Frame;
 
-    /// <summary>Whether a line below the level warn may have a trace: "Retrying after an exception".</summary>
+    /// <summary>Whether the line mentions an error, an exception or a failure, or ends with a colon. A stack trace may
+    /// then follow it even if its level is below warn: "Retrying after an exception".</summary>
     public static bool MentionsFailure(ReadOnlySpan<byte> line) =>
         line is [.., (byte)':'] || HasWordEnd(line, "rror"u8) || HasWordEnd(line, "xception"u8)
         || HasWordEnd(line, "ailed"u8);
@@ -275,7 +276,8 @@ internal struct TraceGrammar
 
     private readonly bool ExpectsIndentedException(ReadOnlySpan<byte> line) => _state switch
     {
-        // An indented "Error: …" line can be an ordinary message, so it continues the entry and raises its level.
+        // An indented "Error: …" line can be an ordinary detail of the message above it, and not the start of a trace.
+        // So it continues the entry, and raises the entry's level.
         State.Plain => IsAnnounced || WasIndented || line.StartsWith("  Error:"u8),
         State.Frames => IsInMessage || _lastPart is not (TracePart.Frame or TracePart.Blank),
         _ => true,

@@ -15,8 +15,9 @@ internal enum TraceRole : byte
     /// <summary>The exception that the previous one caused.</summary>
     Wrapper,
 
-    /// <summary>An exception that distinguishes kinds of errors but is not part of the base fingerprint: a cause as
-    /// pino prints it, a class without a known suffix in Node.js, or a multi-line message in Rails.</summary>
+    /// <summary>An exception in one of these forms: a cause as pino prints it, a Node.js class whose name does not end
+    /// in Error or Exception, or a multi-line message in Rails. It is used for an error's title and to tell similar
+    /// errors apart, but is not part of the chain of exceptions.</summary>
     Detail,
 
     /// <summary>An exception outside the chain, with frames and causes of its own.</summary>

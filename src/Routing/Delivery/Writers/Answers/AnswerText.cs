@@ -25,7 +25,8 @@ internal static class AnswerText
     // Phrases with which Loki rejects a whole push, at the first metadata name that it cannot make a label name.
     private static readonly string[] NameWords = ["normalization for label name", "label name is empty"];
 
-    // Phrases with which Loki, Mimir and Tempo report that ingesters are down. Only their streams then fail.
+    // Phrases with which Loki, Mimir and Tempo report that ingesters are down. Only the streams of those ingesters then
+    // fail.
     private static readonly string[] OutageWords =
         ["live replicas required", "healthy replica required", "unhealthy instances", "empty ring"];
 

@@ -8,8 +8,8 @@ internal readonly record struct Settlement(Decision Decision, int Status, string
 {
     public Verdict Verdict => Decision.Verdict;
 
-    /// <summary>The entries that the decision is about, as <see cref="PushBody.Places"/>; the others were found
-    /// stored. Null when it is about the whole push.</summary>
+    /// <summary>The indexes of the entries that the decision is about, as in <see cref="PushBody.Places"/>. A lookup
+    /// has found the other entries stored. Null if the decision is about the whole push.</summary>
     public int[]? Rest { get; init; }
 
     /// <summary>The answer's <see cref="PushAnswer.LongDetail"/>.</summary>

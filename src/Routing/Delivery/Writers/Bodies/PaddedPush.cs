@@ -3,7 +3,8 @@ using Weir.Protocol.Snappy;
 
 namespace Weir.Routing.Delivery.Writers.Bodies;
 
-/// <summary>A request without entries that fills several packets, also after compression.</summary>
+/// <summary>A request without entries that is padded to fill several network packets, also after compression. Endpoint
+/// tests send it to detect a path that drops large packets because of its MTU.</summary>
 internal static class PaddedPush
 {
     /// <summary>The size of the padding, which exceeds a jumbo frame of 9,000 bytes.</summary>

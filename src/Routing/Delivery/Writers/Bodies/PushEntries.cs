@@ -38,7 +38,7 @@ internal readonly record struct MetadataSize(int Pairs, int Bytes)
         new(Pairs + 1, name.SequenceEqual("detected_level"u8) ? Bytes : Bytes + name.Length + valueBytes);
 }
 
-/// <summary>Entries of one account that become one dead letter.</summary>
+/// <summary>Rejected entries that become one dead letter. They all belong to the same ledger account.</summary>
 internal sealed record RejectedEntries(Fragment Entries, Rejection Why);
 
 /// <summary>The decoded entries of a push, and which of them are rejected. An entry's index is called its place, and a

@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>The outcome of the entries of a part. Entries that it does not list are stored.</summary>
+/// <summary>The outcome of the entries of one request of a push (a <see cref="PushPart"/>). Entries that it does not
+/// list are stored.</summary>
 internal sealed record Conclusion
 {
     public static readonly Conclusion Stored = new();
@@ -16,7 +17,8 @@ internal sealed record Conclusion
     /// <summary>Groups of entries that are composed again, and take the place of the part.</summary>
     public IReadOnlyList<List<Fragment>> Resent { get; init; } = [];
 
-    /// <summary>Requests with entries that the endpoint certainly lacks. They follow the other parts.</summary>
+    /// <summary>New requests for rejected entries that the endpoint certainly lacks, such as lines that go to a time
+    /// shard. They are sent after the other parts of the push, except postponed ones.</summary>
     public IReadOnlyList<PushRequest> Redirected { get; init; } = [];
 
     /// <summary>Creates the conclusion of a search from the entries that it has rejected.</summary>

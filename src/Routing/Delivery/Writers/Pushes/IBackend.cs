@@ -10,11 +10,12 @@ internal enum ServerErrorRule : byte
     /// <summary>The request is retried as in any outage.</summary>
     Retry,
 
-    /// <summary>The request is retried whole, because later entries would put its own out of order. Failing streams
-    /// are set aside.</summary>
+    /// <summary>The request is retried whole, because storing some of its newer entries would put the older ones out of
+    /// order. Failing streams are set aside.</summary>
     RetryInOrder,
 
-    /// <summary>The request ends as <see cref="Verdict.Stuck"/>, and the backend searches it.</summary>
+    /// <summary>The retries end with <see cref="Verdict.Stuck"/>, and the backend searches the request for the entries
+    /// that cause the 500.</summary>
     Search,
 }
 
@@ -27,7 +28,8 @@ internal interface IBackend
 
     ServerErrorRule ServerErrors => ServerErrorRule.Retry;
 
-    /// <summary>The age from which entries need a request for each stream; null if age does not matter.</summary>
+    /// <summary>The age from which the endpoint may reject entries as too far behind, so that each stream with such
+    /// entries needs its own request; null if age does not matter.</summary>
     TimeSpan? LateAfter => null;
 
     /// <param name="fragments">The fragments of the push. They are valid until the push ends.</param>
@@ -57,7 +59,7 @@ internal interface IBackend
     /// <returns>Null, with nothing sent, if no entry is likely to be rejected.</returns>
     ValueTask<Conclusion?> SendApartAsync(PushPart part, CancellationToken cancel) => default;
 
-    /// <summary>Joins stuck requests for one search.</summary>
+    /// <summary>Joins requests that keep getting a 500, so that one search for the cause covers them all.</summary>
     PushRequest Join(IReadOnlyList<PushRequest> requests) =>
         new([.. requests.SelectMany(request => request.Fragments)]);
 

@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>The result of a lookup. Metrics use the same words.</summary>
+/// <summary>The result of a lookup. The <c>outcome</c> label of the metrics has the same names, except that
+/// <see cref="Unreachable"/> counts as <c>failed</c>.</summary>
 internal enum LookupOutcome : byte
 {
     /// <summary>The endpoint has all entries.</summary>
@@ -51,7 +52,8 @@ internal readonly record struct Lookup(LookupOutcome Outcome, PushBody? Rest = n
 /// <summary>Asks a backend which entries it has stored.</summary>
 internal interface ILookup
 {
-    /// <summary>Uncompressed bytes that are looked up at once: four times the default <c>batch_size</c>.</summary>
+    /// <summary>The most uncompressed bytes that are looked up at once: four times the default
+    /// <c>batch_size</c>.</summary>
     const int BytesMax = 4 * 1024 * 1024;
 
     bool IsOn { get; }

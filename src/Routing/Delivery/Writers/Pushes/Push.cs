@@ -70,8 +70,8 @@ internal sealed class Push
     /// answered.</summary>
     public bool IsSplit { get; private set; }
 
-    /// <summary>Whether each group of requests is saved as begun before it is sent, so that a kill puts no other
-    /// requests in doubt.</summary>
+    /// <summary>Whether the push records in the spool which requests it is about to send. After a kill, only those
+    /// requests are then in doubt, and not the whole push.</summary>
     public bool SavesProgress => _save != SaveState.Unneeded;
 
     /// <summary>Whether the queue stores the progress of a stopped push. Otherwise the next push would start
@@ -194,7 +194,8 @@ internal sealed class Push
     private static bool MayBeStored(PushPart part) =>
         part.Doubt != Doubt.None || part.State is PartState.Sent or PartState.Searching;
 
-    /// <returns>The parts that a step sends: none for a wait, and null for a step that changes nothing.</returns>
+    /// <returns>The parts that the step sends. Empty for a wait, and null for a step that does not change which parts
+    /// count as being sent, such as a lookup.</returns>
     private static List<PushPart>? ListBegun(PushStep step) => step switch
     {
         PushStep.SendAll all => all.Parts,
@@ -318,7 +319,8 @@ internal sealed class Push
 
     private void BeginAttempts(PushPart part, PushAnswer? answer, PushTime now)
     {
-        // Once a part is postponed, the others do not each wait out the same 500.
+        // If another part has already been postponed because it kept getting a 500, give up on this one at its first
+        // 500. Otherwise each part would retry for a minute.
         var hasPostponed = _plan.Parts[^1].State == PartState.Postponed;
         var policy = hasPostponed ? part.Retry with { Mode = RetryMode.Probe } : part.Retry;
         var attempts = new RequestAttempts(_context, part.CreateBody(), policy, answer, now.Elapsed);

@@ -43,7 +43,8 @@ internal sealed class PushContext
     {
         if (answer.IsUnusual || answer.IsUntested) return new Decision(Verdict.Misconfigured);
         var decision = Backend.Decide(answer);
-        // If the endpoint's own tenant_id is invalid, keep the data: unlike a stored tenant, it can be corrected.
+        // A lane without a tenant sends the endpoint's tenant_id. If that is invalid, keep the data, because an
+        // operator can correct the setting. A tenant that is stored with the data cannot be corrected.
         return decision == TenantIds.Invalid && Lane.Tenant.Length == 0 ? new(Verdict.Misconfigured) : decision;
     }
 }

@@ -76,7 +76,8 @@ internal sealed class PushPart(PushRequest request, Doubt doubt)
 
     public PushBody CreateBody() => PushBody.Join(request.Fragments, isInDoubt: Doubt == Doubt.Open);
 
-    /// <summary>The doubt after the attempts that ended with a settlement.</summary>
+    /// <summary>Returns whether a part's entries may be stored, from the doubt before its latest attempts and the
+    /// result of those attempts.</summary>
     public static Doubt Combine(Doubt before, in Settlement settled)
     {
         if (settled.IsInDoubt) return Doubt.Open;

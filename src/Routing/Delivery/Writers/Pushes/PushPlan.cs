@@ -68,7 +68,8 @@ internal sealed class PushPlan(PushContext context, PushResult result)
         }
     }
 
-    /// <summary>Joins the first parts into one that is in doubt, up to the size of a request.</summary>
+    /// <summary>Joins as many parts from the front of the plan as fit into one request. The joined part counts as in
+    /// doubt.</summary>
     public PushPart JoinFirst()
     {
         var count = 1;

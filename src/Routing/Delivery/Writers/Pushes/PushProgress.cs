@@ -71,8 +71,9 @@ internal static class PushProgress
         plan.Add(unsent, Doubt.None);
     }
 
-    /// <summary>Reads the state of each entry. Entries in doubt are sent first, so an unsent entry also counts as in
-    /// doubt if one of them would overtake it.</summary>
+    /// <summary>Reads the saved state of each entry. Entries in doubt are resent before unsent ones. So an unsent entry
+    /// also counts as in doubt if a later entry of its stream is in doubt and is not older, which keeps the stream in
+    /// order.</summary>
     /// <param name="newestInDoubt">By stream, the newest timestamp among the later entries in doubt.</param>
     private static EntryState[] ReadStates(
         PushEntries entries, FragmentProgress progress, Dictionary<string, long> newestInDoubt)

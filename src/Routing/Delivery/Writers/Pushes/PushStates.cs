@@ -6,17 +6,20 @@ internal enum SaveState : byte
     /// <summary>Repeating the push's requests does no harm, so nothing is saved before they are sent.</summary>
     Unneeded,
 
-    /// <summary>Nothing is saved yet, so after a kill the whole push counts as begun.</summary>
+    /// <summary>Progress has to be saved, but none is saved yet. After a kill, the whole push would be in
+    /// doubt.</summary>
     Unsaved,
 
-    /// <summary>The saved progress names the settled entries and the begun parts.</summary>
+    /// <summary>The saved progress lists the entries whose outcome is known, and the requests that may have been
+    /// sent.</summary>
     Saved,
 }
 
 /// <summary>How the parts in doubt are looked up.</summary>
 internal enum LookupMode : byte
 {
-    /// <summary>The endpoint may be down, so the next part is looked up by its own attempts, which back off.</summary>
+    /// <summary>Each part is looked up as a step of its own retries, which back off. This applies while the endpoint
+    /// may be down.</summary>
     OneByOne,
 
     /// <summary>The endpoint has answered the last request, so all parts in doubt are looked up together.</summary>
@@ -29,7 +32,8 @@ internal enum EndpointTestState : byte
 {
     Due,
 
-    /// <summary>The test was the previous step, so the request follows whatever its result.</summary>
+    /// <summary>The previous step was the test. The request is sent next, whatever the result of the test
+    /// was.</summary>
     Done,
 }
 
@@ -48,7 +52,7 @@ internal enum StopState : byte
     TakenBack,
 }
 
-/// <summary>What a stop waits for, as long as the endpoint answers.</summary>
+/// <summary>What a lane writer that is told to stop still waits for, as long as the endpoint answers.</summary>
 internal enum StopRule : byte
 {
     Nothing,

@@ -28,7 +28,8 @@ internal abstract record PushStep
     /// <summary>Send empty requests while the endpoint is down.</summary>
     public sealed record AwaitEndpoint : PushStep;
 
-    /// <summary>Wait while the lane is paused or its tenant is held.</summary>
+    /// <summary>Wait while the lane is paused, or while its backlog is held because the endpoint has no entry for its
+    /// tenant or the host may not send as that tenant.</summary>
     public sealed record AwaitRelease : PushStep;
 
     /// <param name="Repeats">The number of earlier attempts with this body.</param>
@@ -42,7 +43,7 @@ internal abstract record PushStep
     /// <summary>Wait, and show the cause as the lane's state.</summary>
     public sealed record Wait(TimeSpan Duration, PushAnswer Cause, LaneState State = LaneState.Retrying) : PushStep
     {
-        /// <summary>An operator can end the wait early, but not before this time.</summary>
+        /// <summary>The minimum wait, which applies even if an operator ends the wait early.</summary>
         public TimeSpan Least { get; init; }
 
         /// <summary>The request that is retried afterwards, for metrics.</summary>
@@ -52,7 +53,8 @@ internal abstract record PushStep
         public bool IsFirstFailure { get; init; }
     }
 
-    /// <summary>After a 500, let the queue take back a stream that is set aside.</summary>
+    /// <summary>After a 500, return the push to the queue if it belongs to a stream that a host has set aside because
+    /// it keeps failing. The host then schedules the retries.</summary>
     /// <param name="Stuck">If set, also look for further streams to set aside.</param>
     public sealed record SetAside(PushBody Body, Settlement? Stuck) : PushStep;
 

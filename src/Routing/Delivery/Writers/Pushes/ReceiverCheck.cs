@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>What the tests of a success have shown so far.</summary>
+/// <summary>The result so far of testing whether a 2xx response came from a real receiver. Each test is an invalid
+/// request, which a real receiver rejects.</summary>
 internal enum ReceiverTest : byte
 {
     /// <summary>Another test has to be sent.</summary>
@@ -14,7 +15,8 @@ internal enum ReceiverTest : byte
     /// again.</summary>
     Passed,
 
-    /// <summary>The first success at a URL counts as a delivery, and the push is not sent again.</summary>
+    /// <summary>The tested response was a first success at this URL, and counts as a delivery. The push is not sent
+    /// again.</summary>
     Delivered,
 
     /// <summary>The server accepts anything, or its response is inconclusive.</summary>
@@ -30,8 +32,9 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
 {
     private const int RejectionsMin = 3;
 
-    /// <summary>The rejected tests that are needed once another site has responded. If one of two ingress replicas has
-    /// lost the route, three tests in a row would reach the receiver once in eight times.</summary>
+    /// <summary>How many invalid test requests in a row must be rejected once another site has accepted one. The usual
+    /// three are too few: if one of two ingress replicas has lost the route, all three would reach the receiver once in
+    /// eight times.</summary>
     private const int RejectionsAfterOtherSiteMin = 32;
 
     private static readonly TimeSpan PassedFor = TimeSpan.FromMinutes(1);
@@ -42,20 +45,24 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
     private SuccessKind _untested; // the kind of the last success that needed a test
     private bool _wasAnswered;
 
-    /// <summary>Whether the last push got an unusual success, so that queries may reach the other site too.</summary>
+    /// <summary>Whether the last push got a 2xx that may have come from another site than the receiver, or the URL is
+    /// known to accept any request. Queries may then reach the wrong site too.</summary>
     public bool IsSuspect => url is not null && (url.History.IsSuspect(url, lane) || IsHeld);
 
-    /// <summary>Whether the URL is known to accept anything, and gets tests instead of data.</summary>
+    /// <summary>Whether the URL is known to accept any request, even an invalid one. The lane then keeps its data, and
+    /// sends only test requests.</summary>
     public bool IsHeld => url?.History.Read(url) is { Test: UrlTest.Held, IsUpgraded: false };
 
-    /// <summary>Whether the URL is known to accept anything, and gets the data nevertheless.</summary>
+    /// <summary>Whether the URL is known to accept any request, even an invalid one, but gets the data
+    /// nevertheless.</summary>
     public bool IsUnverified => url?.History.Read(url).IsUnverified == true;
 
-    /// <summary>Whether requests may be sent in parallel. A test vouches only for the request before it, so the first
-    /// request to a URL is sent alone.</summary>
+    /// <summary>Whether requests may be sent in parallel. The first request to a URL is sent alone, because a test of
+    /// the receiver confirms only the response directly before it.</summary>
     public bool AllowsParallel => url is null || (!IsHeld && (_wasAnswered || url.History.Read(url).Record != null));
 
-    /// <summary>Sees the answer to every request with entries, and marks a success that needs a test.</summary>
+    /// <summary>Inspects the response to each request with entries, and marks a 2xx for which the receiver has to be
+    /// tested.</summary>
     /// <param name="isParallel">True if the request was one of several in parallel. A test that can wait is then left
     /// to a later request.</param>
     public PushAnswer Review(in PushAnswer answer, TimeSpan now, bool isParallel)
@@ -64,8 +71,9 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
         _wasAnswered |= answer.Status is (>= 200 and < 300) or 400;
         var passed = _passed;
         _rejections = 0;
-        // Keep the passed tests after a 400 or 409: Prometheus rejects the resent push as out of order, and the success
-        // that they vouch for comes during the search that follows.
+        // After the server has passed the tests, the push is resent to confirm its new success response. Remember the
+        // passed tests after a 400 or 409, because Prometheus rejects the resent push as out of order, and answers with
+        // a success only during the search that follows.
         if (answer.Status is not (400 or 409)) _passed = null;
         var kind = url.History.Note(url, lane, answer.Shape);
         if (kind == SuccessKind.Trusted) return answer;

@@ -84,7 +84,7 @@ internal sealed class RequestAttempts
         /// <summary>Does a gateway give the same error to every request?</summary>
         Gateway,
 
-        /// <summary>Has the success come from a receiver?</summary>
+        /// <summary>Has a 2xx response come from a real receiver, and not from another site?</summary>
         Receiver,
 
         /// <summary>Does a URL that has accepted invalid requests still do so?</summary>
@@ -120,7 +120,8 @@ internal sealed class RequestAttempts
         else Send();
     }
 
-    /// <summary>Records that the wait has ended early, so that the next attempt does not count as a retry.</summary>
+    /// <summary>Records that the backoff was cut short because the endpoint seems to have recovered. The next attempt
+    /// then does not count as a further retry.</summary>
     public void OnWoken()
     {
         if (_decision.Verdict == Verdict.Failed) _failures--;
@@ -179,7 +180,8 @@ internal sealed class RequestAttempts
         _answer = answer;
         if (answer.IsUntested)
         {
-            // Test the URL with an invalid request. The entries count as answered, so a stop puts them in doubt.
+            // Test the URL with an invalid request. Meanwhile the entries count as answered, so if the writer stops
+            // during the test, they are in doubt.
             _decision = _context.Backend.Decide(answer);
             SendTest(TestPurpose.Receiver);
             return;
@@ -199,8 +201,9 @@ internal sealed class RequestAttempts
         _steps.Enqueue(new PushStep.Send(body, Repeats: 0));
     }
 
-    /// <summary>Handles the test of a held URL. If it no longer gets the suspicious success, the entries are sent, and
-    /// their response shows what has changed.</summary>
+    /// <summary>Handles the response to an invalid test request, at a URL that has accepted such requests before. If
+    /// the URL no longer gives that suspicious success, the entries are sent, and their response shows what has
+    /// changed.</summary>
     private void ReceiveHoldTest(PushAnswer test, TimeSpan now)
     {
         if (test.Shape is null || test.Status == SuccessRules.NoContent) Send();

@@ -53,7 +53,8 @@ internal sealed class FailingStreamSearch(BackendContext context, IBackend backe
         return entries is null ? null : new StuckPart(entries, entries.All, stuck.Value);
     }
 
-    /// <returns>Whether the queue has set streams aside, and so has taken the push back.</returns>
+    /// <returns>True if streams were set aside. The push's fragments are then back in the queue, and the push has to
+    /// end.</returns>
     public async ValueTask<bool> TrySetAsideAsync(StuckPart stuck, CancellationToken cancel)
     {
         if (!IsDue || stuck.Places.Length == 0) return false;
@@ -90,9 +91,10 @@ internal sealed class FailingStreamSearch(BackendContext context, IBackend backe
         return names;
     }
 
-    /// <summary>Tests whether the endpoint accepts other streams. The evidence is a recent push of another lane, or an
-    /// accepted witness: the newest entry of a stored stream, or the oldest entry of a stream that waits in this push
-    /// or a later fragment.</summary>
+    /// <summary>Tests whether the endpoint accepts streams other than the failing ones. It does if it has recently
+    /// accepted a push of another lane, or accepts a single test entry (a "witness"). That entry is the newest of a
+    /// stream that is already stored, or the oldest of a stream that waits in this push or in a later
+    /// fragment.</summary>
     private async ValueTask<bool> AcceptsOthersAsync(StuckPart stuck, int[][] streams, CancellationToken cancel)
     {
         if (_witness is not null) return await TestWitnessAsync(_witness, cancel);

@@ -94,8 +94,8 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
             if (_troubledAt is { } since) trouble = time.GetElapsedTime(since);
             if (_fault is not null && _state is LaneState.Throttled or LaneState.Retrying or LaneState.Misconfigured)
             {
-                // If the retry stored nothing, it has not repaired the failure, so stop treating that as a harmless
-                // first one.
+                // A first failure is not shown as a problem, because its retry usually succeeds. If the retry stored
+                // nothing, remove that mark from the fault.
                 var fault = bytes > 0 ? _fault : RemoveFirstFailure(_fault);
                 _past = new PastTrouble(_state, fault, time.GetTimestamp(), IsPushOpen: true);
             }

@@ -35,8 +35,8 @@ internal sealed class LookupEvents(NodeEvents node)
         CountUnverified(component, hasRejections ? Losses.NoProofAmidRejections : Losses.NoProof, entries);
     }
 
-    /// <summary>Counts unverified entries. The ledger note has no source, so it appears in this node's status and not
-    /// in its ledger.</summary>
+    /// <summary>Counts unverified entries. They are recorded without a source, so they appear in this node's status,
+    /// but not in the ledger of any source.</summary>
     internal void CountUnverified(string component, string reason, long entries)
     {
         node.Ledger.Add(new LedgerNote(Source: "", component, Tenant: "", reason, entries, Bytes: 0));

@@ -8,8 +8,8 @@ internal sealed class PathRecord(TimeProvider time)
 {
     private static readonly TimeSpan WakeWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a successful test with a large request stays valid. It is shorter than the gap between two
-    /// checks, so only tests that run together share a result.</summary>
+    /// <summary>How long a successful endpoint test with a large request stays valid. It is shorter than the interval
+    /// at which an endpoint is checked, so only tests that run at about the same time share a result.</summary>
     private static readonly TimeSpan SizeProvenFor = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
@@ -19,7 +19,8 @@ internal sealed class PathRecord(TimeProvider time)
     private Outage? _last;
     private long? _sizeProvenAt;
 
-    /// <summary>Whether a request of several packets has just been answered.</summary>
+    /// <summary>Whether the endpoint has just answered a test request that fills several network packets, which rules
+    /// out an MTU problem on the path.</summary>
     public bool IsSizeProven
     {
         get
@@ -59,7 +60,8 @@ internal sealed class PathRecord(TimeProvider time)
         }
     }
 
-    /// <summary>Records a success. The first one after an outage wakes the lanes that are backing off.</summary>
+    /// <summary>Records a success. The first one after an outage of at least <see cref="Sleeper.OutageMin"/> ends the
+    /// backoff of the waiting lanes, as <see cref="Sleeper.IsWokenBy"/> decides.</summary>
     public void NoteSuccess(string tenant)
     {
         lock (_gate)

@@ -76,7 +76,9 @@ internal sealed class PushDriver : IPushPort
             Backend.ConcludePush(push.Result);
             if (last is PushStep.Finish) return push.Result;
 
-            // Entries that are fresh now can be late at the next start, and doubt about those is costly.
+            // Also keep the progress of an unsplit push if the age of entries matters to the backend. By the next
+            // start, the entries can be so old that Loki rejects a repeat of them and a query cannot show them, so they
+            // should not be in doubt needlessly.
             if (push.IsSplit || Backend.LateAfter is not null) _queue.NoteProgress(push.GetProgress());
             stop.ThrowIfCancellationRequested();
             return null;
@@ -117,8 +119,9 @@ internal sealed class PushDriver : IPushPort
         EndSearchIfTakenBack();
     }
 
-    /// <summary>Cancels the running search if the queue has taken its push back. A search is an async method without
-    /// steps, so it can only be ended by an exception.</summary>
+    /// <summary>Cancels the running search if the push's fragments were returned to the queue, to set a stream aside.
+    /// Unlike a <see cref="Push"/>, a search is not a state machine but an async method, so only an exception can end
+    /// it.</summary>
     private void EndSearchIfTakenBack()
     {
         if (_isTakenBack) throw new OperationCanceledException();

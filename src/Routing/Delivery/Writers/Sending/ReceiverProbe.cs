@@ -29,8 +29,8 @@ internal static class ReceiverProbe
         }
     }
 
-    /// <summary>Creates the fault for a URL that accepts any request, and lets the command in its remedy vouch for that
-    /// URL.</summary>
+    /// <summary>Creates the fault for a URL that accepts any request. It also registers the URL, so that the <c>weir
+    /// lanes accept</c> command in the fault's remedy works.</summary>
     /// <param name="endpoint">An endpoint whose <see cref="EndpointSettings.Url"/> is not null.</param>
     public static Fault ReportAcceptsAnything(EndpointSettings endpoint)
     {

@@ -8,8 +8,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>Sends single requests of a lane through its gate, and notes what each answer shows about the endpoint. It
-/// never retries.</summary>
+/// <summary>Sends single requests of a lane when its <see cref="IPushGate"/> allows them, and records what each
+/// response shows about the endpoint. It never retries.</summary>
 internal sealed class RequestSender(BackendContext lane, IBackend backend, IPushGate gate, WriterControls writer)
     : IEndpointLink
 {

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>Delays a stop while that keeps entries out of doubt, such as until the requests in flight are answered.
-/// </summary>
+/// <summary>Delays the cancellation of a push after a stop, for example until the requests in flight are answered.
+/// Otherwise it would be unknown whether the endpoint has stored their entries.</summary>
 internal sealed class StopGrace : IDisposable
 {
     /// <summary>After this time the push is cancelled, and is in doubt as after a crash.</summary>

@@ -9,7 +9,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.SetAside;
 
-/// <summary>A stream or series that is set aside.</summary>
+/// <summary>A stream or series that keeps getting a 500, and was moved to a lane of its own so that it does not block
+/// the others.</summary>
 /// <param name="Stream">The stream's labels; null until a fragment of its lane has been read.</param>
 /// <param name="Lane">The stream's own lane; null until its first entries are stored.</param>
 internal sealed record SetAsideStream(LaneKey Key, string? Stream, Lane? Lane);
@@ -57,8 +58,9 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
         lock (_gate) return _byOrigin.TryGetValue(origin, out var streams) ? [.. streams.Values] : [];
     }
 
-    /// <summary>Lets a lane with a barrier share the set-aside streams of its group, because they may have moved to it.
-    /// Each runner has a list of its own, and decides by itself when a stream returns.</summary>
+    /// <summary>Copies the set-aside streams of the lane's group into the lane's own list. Call it for a lane to which
+    /// streams can have moved from another partition, such as a side lane, because those streams may be set aside. Each
+    /// lane has its own list, and its runner decides by itself when a stream is no longer set aside.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public async ValueTask AdoptAsync(Lane lane, CancellationToken cancel)
     {
@@ -91,7 +93,8 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
         }
     }
 
-    /// <summary>Returns the streams that have nothing waiting to their ordinary lane.</summary>
+    /// <summary>Stops setting aside the streams whose own lane is empty, so that their further entries stay in the
+    /// ordinary lane.</summary>
     public void RemoveEmpty(LaneKey origin)
     {
         lock (_gate)
@@ -146,8 +149,9 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
     /// <exception cref="IOException">The disk failed or has no room.</exception>
     public async ValueTask CommitAsync(SpoolTransaction transaction, bool isInDoubt, CancellationToken cancel)
     {
-        // Either the step or the cancellation claims the transaction. A stop cannot simply wait for the step,
-        // because another step may be waiting for that stop.
+        // Whichever comes first, the commit or the cancellation, increments claims and decides whether the transaction
+        // is stored. A cancelled caller cannot simply wait for its turn at the committer, because work that is queued
+        // before it may be waiting for this runner to stop.
         var claims = 0;
         var step = committer.RunBetweenCommitsAsync(async () =>
         {

@@ -25,8 +25,9 @@ namespace Weir.Routing.Delivery.Writers.SetAside;
 internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks discards, TimeProvider time)
     : ILaneQueue
 {
-    /// <summary>The lane waits this long for a set-aside lane to empty, if that lane's backlog is younger than this.
-    /// Otherwise a busy stream could never return.</summary>
+    /// <summary>If the backlog of a set-aside stream is younger than this, the ordinary lane waits up to this long for
+    /// it to be delivered. Otherwise a busy stream would always have new entries waiting, and would stay set aside
+    /// forever.</summary>
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(2);
 
     private readonly List<Fragment> _taken = [];
@@ -83,7 +84,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         }
     }
 
-    /// <param name="fragments">The first of the fragments that the runner holds.</param>
+    /// <param name="fragments">The fragments that the runner has taken, or a leading part of them.</param>
     public void Acknowledge(
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null,
         IReadOnlyList<UnverifiedLines>? unverified = null)
@@ -134,7 +135,8 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
 
     public async ValueTask<Fragment?> FindWitnessAsync(CancellationToken cancel)
     {
-        // Find no test entry while the lane follows another one, which may have older entries of the same stream.
+        // Offer no test entry while this lane waits for another partition's lane, which may have older entries of the
+        // same stream.
         if (lane.Group.FindBarrier(Key.Partition) < long.MaxValue) return null;
         if (_scan is null && _taken.Count > 0 && aside.Decode(Key, _taken) is { } entries)
         {

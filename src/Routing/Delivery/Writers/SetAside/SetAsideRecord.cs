@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.SetAside;
 
-/// <summary>Stores the name of a set-aside series as a position of its destination.</summary>
+/// <summary>Stores the name of a set-aside series in the spool. It is encoded as a <see cref="SourcePosition"/> of the
+/// destination component.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class SetAsideRecord
 {

@@ -3,13 +3,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.SetAside;
 
-/// <summary>Reads the backlog behind a stuck push for witnesses: see <see cref="ILaneQueue.FindWitnessAsync"/>.
-/// </summary>
+/// <summary>Searches the backlog behind a push that keeps getting a 500 for entries of other streams ("witnesses").
+/// Sending one tests whether the endpoint accepts anything: see <see cref="ILaneQueue.FindWitnessAsync"/>.</summary>
 /// <param name="seen">The streams of the stuck push, and those that are set aside.</param>
 /// <param name="afterId">The id of the last fragment of the stuck push.</param>
 internal sealed class WitnessScan(LaneKey lane, SetAsideLanes aside, HashSet<string> seen, long afterId)
 {
-    /// <summary>The most witnesses. Several are tried in turn, because a witness may fail too.</summary>
+    /// <summary>The most test entries that are collected. Several are tried in turn, because the stream of a test entry
+    /// may fail too.</summary>
     private const int WitnessesMax = 16;
 
     /// <summary>The most uncompressed bytes that one call decodes. The next call continues after them.</summary>

@@ -8,8 +8,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>Tracks the certainty of a <see cref="LineSearch"/> about the lines of a request: which rejected lines are
-/// certainly absent from Loki, and which of the others are unproven. Lines are indexes in
+/// <summary>Records what a <see cref="LineSearch"/> has established about the lines of a request: which rejected lines
+/// are certainly absent from Loki, and which of the other lines are not proven to be stored. Lines are indexes in
 /// <see cref="PushEntries"/>.</summary>
 internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntries entries, LokiLookup lookup)
 {
@@ -24,8 +24,8 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
 
     public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));
 
-    /// <summary>Updates the doubt after each response of the search. Doubt about a part counts for the whole
-    /// request.</summary>
+    /// <summary>Records whether an earlier attempt may have stored lines. Call it after each response of the search. If
+    /// that is possible for some lines, it is assumed for all lines of the request.</summary>
     public void NoteDoubt(in Settlement settled)
     {
         var combined = PushPart.Combine(_doubt, settled);
@@ -37,7 +37,8 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
     public void RefuseRejected(int[] lines, in Settlement settled) => Refuse(lines, settled,
         isAbsent: entry => _doubt == Doubt.None || (_doubt == Doubt.NotFound && lookup.IsVisible(entry.Timestamp)));
 
-    /// <summary>Refuses lines of a rejected stream that a query has not found.</summary>
+    /// <summary>Marks the lines of a rejected stream that a query has not found as undelivered. Lines about which the
+    /// query could not tell are marked as unconfirmed.</summary>
     public void RefuseMissing(LinePresence lines, in Settlement settled)
     {
         Refuse(lines.Absent, settled, isAbsent: _ => true);

@@ -127,8 +127,8 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         Entries.Refuse(unasked, settled.Because(DropReason.PartlyStored));
     }
 
-    /// <summary>Finds out which streams Loki has admitted at its stream limit, and rejects the others. It stores the
-    /// streams that it already knew.</summary>
+    /// <summary>Finds out which streams of a request Loki has stored although the tenant is at its stream limit, and
+    /// marks the other streams as rejected. Loki still stores the entries of streams that already exist.</summary>
     /// <param name="named">Entries of the stream that the answer names.</param>
     private async ValueTask FindAdmittedAsync(int[] part, int[] named, Settlement limit, CancellationToken cancel)
     {

@@ -10,8 +10,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>Loki's push API. It stores the valid lines of a request, and reports only the error of the last stream. So
-/// streams at risk get their own requests, and queries settle what an answer leaves open.</summary>
+/// <summary>The backend for Loki's push API. Loki stores the valid lines of a request, and reports only the error of
+/// the last stream. So streams that it may reject get their own requests, and if a response does not show which lines
+/// are stored, Loki is queried.</summary>
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBackend
 {
@@ -47,8 +48,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         return [.. requests.Except(heavy), .. Compose(moved)];
     }
 
-    /// <remarks>A request must be composed again if an outage has made its fresh lines late, or a rate limit response
-    /// has made streams fast.</remarks>
+    /// <remarks>A request must be composed again if its lines have become so old during an outage that Loki may reject
+    /// them, or if Loki has since reported a per-stream rate limit.</remarks>
     public bool IsStale(PushRequest request)
     {
         var composed = (ComposedRequest)request;
@@ -116,7 +117,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         var entries = lane.Decode(request.Fragments);
         if (entries is null) return Conclusion.Reject(request, settled, lane.Decode);
 
-        // As parts of the push, the halves keep their progress while they wait for a rate limit.
+        // Return the halves to the push as new parts, instead of sending them in a search. The push keeps track of the
+        // progress of its parts while they wait for a rate limit.
         var open = settled.Rest ?? entries.All;
         var half = open.Length / 2;
         if (settled.Verdict == Verdict.TooLarge && half > 0)
@@ -144,12 +146,14 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         foreach (var request in requests)
         {
             var isLate = request.Own?.IsLate == true;
-            // Half the threshold, so that an entry that is almost late now is still inside Loki's window at LateAt.
+            // Compose the request again after half of LateAfter, so that an entry that is almost LateAfter old now is
+            // still inside Loki's out-of-order window by then.
             request.LateAt = isLate ? null : now + Knowledge.LateAfter / 2;
             var isPaced = isPacing && request.Own?.IsFast == true;
             var isSmall = isLate && request.OwnBytes < RequestComposer.LargeBytesMin;
             request.RateLimits = isPaced || isSmall ? null : rateLimits;
-            // Lines in doubt cannot go to a time shard.
+            // Avoid an unknown outcome for old lines. Lines that Loki may have stored cannot be resent to a time shard,
+            // because Loki does not remove duplicates across streams.
             request.AvoidsDoubt = isLate && lane.Endpoint.TimeSharding;
         }
 
@@ -196,7 +200,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
             LastAccepted.Keep(entries.Slice([.. lastOfEachStream.Order()]));
         }
 
-        // A search retries by itself, so an outage during it can make fresh lines late.
+        // A search retries its requests without composing them again. If an outage has delayed it beyond LateAt, Loki
+        // may have silently rejected any line as too far behind, so none is proven.
         var unproven = lane.Time.GetUtcNow() > request.LateAt ? stored : late.ListUnverified(stored);
         var unverified = NeedsProof ? entries.ListOrigins(unproven) : [];
         if (!lane.Endpoint.TimeSharding) return Conclusion.From(entries) with { Unverified = unverified };
@@ -216,7 +221,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         var unvouched = Knowledge.NoteAnswered(request, isAccepted);
         if (unvouched == 0) return;
 
-        // Those lines have left the queue, so this request stands for their stream and time in the status.
+        // The unverified lines belong to earlier pushes, and have left the queue. So the status shows the stream and
+        // the time range of this request for them.
         var origin = ComposedFragment.ListOrigins(request.Fragments[0])[0] with { Entries = unvouched };
         UnverifiedReport.Add(lane, [origin], lane.Decode, hasRejections: true);
     }

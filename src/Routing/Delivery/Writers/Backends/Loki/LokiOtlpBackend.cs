@@ -10,8 +10,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>Loki's OTLP endpoint. As on its push API, Loki stores the valid records of a request and reports only the
-/// error of one stream, so a late stream gets its own requests. Fresh records are not decoded.</summary>
+/// <summary>The backend for Loki's OTLP endpoint. As on its push API, Loki stores the valid records of a request and
+/// reports only the error of one stream, so a stream with old timestamps gets its own requests. Requests with only
+/// recent records are composed without decoding.</summary>
 internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBackend
 {
     private readonly OtlpBackend _otlp = new(lane, port);
@@ -68,7 +69,8 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
     private RejectedRecords? FindRejected(ComposedRequest request, PushEntries entries, Settlement settled)
     {
         var text = settled.Detail;
-        // At its stream limit, Loki names only one rejected stream, so the records of all others are suspects.
+        // At its stream limit, Loki names only one rejected stream, so it is unknown whether the records of the other
+        // streams are stored.
         if (settled.Status == AnswerTable.TooManyRequests)
             return new RejectedRecords(RefusalText.FindNewStream(text, entries, entries.All), entries.All);
 
@@ -102,7 +104,8 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
         return requests;
     }
 
-    /// <summary>Cuts a late stream into requests that Loki does not shard, oldest first.</summary>
+    /// <summary>Cuts a stream with old timestamps into requests, oldest first. If the lane may wait between them, they
+    /// are small enough that Loki does not shard the stream.</summary>
     private List<ComposedRequest> ComposeOwn(PushEntries entries, int[] places)
     {
         var stream = new PushedStream(LateLines.Hash(entries[places[0]].Stream));

@@ -29,7 +29,8 @@ internal static class OtlpStreams
 
     public static bool IsLabel(string resourceAttribute) => IndexAttributes.Contains(resourceAttribute);
 
-    /// <summary>Whether a Loki that indexes fewer or further attributes may give a stream these labels.</summary>
+    /// <summary>Whether Loki may have given a stream the labels in <paramref name="named"/>. Loki can be configured to
+    /// turn fewer or more resource attributes into labels than by default.</summary>
     /// <param name="expected">The stream's labels under Loki's default settings.</param>
     public static bool MayBeNamed(
         IReadOnlyDictionary<string, string> expected, IReadOnlyDictionary<string, string> named)

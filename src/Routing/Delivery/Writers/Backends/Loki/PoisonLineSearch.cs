@@ -6,9 +6,9 @@ using Weir.Routing.Delivery.Writers.Searching;
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
 /// <summary>Handles lines that keep getting the same unexplained 500 from Loki.</summary>
-/// <remarks>A partial outage fails whole streams, so other streams prove nothing. A line becomes a dead letter only if
-/// it keeps failing alone while a neighbour of the same stream is accepted. Streams that fail as a whole go to
-/// the <see cref="FailingStreamSearch"/>.</remarks>
+/// <remarks>A partial outage fails whole streams, so it proves nothing that Loki accepts other streams. A line becomes
+/// a dead letter only if it keeps failing when it is sent alone, while Loki accepts another line of the same stream.
+/// Streams that fail as a whole go to the <see cref="FailingStreamSearch"/>.</remarks>
 internal sealed class PoisonLineSearch(
     EntrySearch search, PushEntries entries, IPushPort port, LastAccepted lastAccepted)
 {
@@ -29,7 +29,8 @@ internal sealed class PoisonLineSearch(
     // The indexes of all lines that were in a request that kept getting a 500. Some may have been settled since.
     private readonly SortedSet<int> _stuck = [];
 
-    /// <summary>Records a stuck part as it was first pushed, before lookups removed the lines that Loki has.</summary>
+    /// <summary>Records the lines of a request that keeps getting a 500. Pass the lines as they were first pushed,
+    /// including those that a lookup has since found stored.</summary>
     public void NoteStuck(int[] part) => _stuck.UnionWith(part);
 
     /// <summary>Returns when every line of the part is stored or refused.</summary>
@@ -51,7 +52,9 @@ internal sealed class PoisonLineSearch(
         await search.ResolveAsync(part, stuck, cancel);
     }
 
-    /// <returns>The lines that still wait, if no stream was set aside.</returns>
+    /// <summary>Looks for streams that fail as a whole. If any is set aside, the search ends with an
+    /// <see cref="OperationCanceledException"/>.</summary>
+    /// <returns>The lines of the part that the tests have not delivered.</returns>
     private async ValueTask<int[]> SetAsideStreamsAsync(int[] part, Settlement stuck, CancellationToken cancel)
     {
         var delivered = new List<int>();
@@ -124,8 +127,8 @@ internal sealed class PoisonLineSearch(
     private async ValueTask<int[]?> TestStreamAsync(int[] stream, CancellationToken cancel)
     {
         if (await TestNeighbourAsync(stream[0], cancel)) return [];
-        // If the oldest lines are rejected as too far behind, that says nothing about the stream. Later lines can then
-        // be tested without harming them.
+        // If Loki rejects the oldest lines as too far behind, that does not show whether it accepts the stream. Go on
+        // to newer lines then: storing those can no longer harm the older ones, which are rejected anyway.
         for (var areInvalid = true; areInvalid && stream.Length > 0;)
         {
             var oldest = stream.Min(place => entries[place].Timestamp);

@@ -75,7 +75,8 @@ internal static class RefusalText
                 continue;
             }
 
-            // Over OTLP, entries of any stream may be meant: labels can come from scope or record attributes.
+            // Over OTLP, the error can be about entries of any stream of the request, because Loki may take labels from
+            // scope or record attributes too.
             if (isOtlp) overLimit.UnionWith(entries.Separate(part, error.Rejects).Matching);
             stated += errors;
             counted.UnionWith(matching);
@@ -112,7 +113,8 @@ internal static class RefusalText
         if (answer.Status != 400 || mayBeCut) return answer with { LongDetail = null };
         if (!text.Contains(ManyErrors, StringComparison.Ordinal)) return answer with { LongDetail = text };
 
-        // Keep the error with the lowest limit of each group: for "too new", the earliest timestamp is the limit.
+        // Keep the error with the lowest limit of each group. A "too new" error names only the rejected timestamp, so
+        // the earliest of those serves as the limit.
         var groups =
             from listed in Groups(text)
             let error = ValidationError.Read(listed.Text)

@@ -4,8 +4,8 @@ using Weir.Routing.Delivery.Writers.Bodies;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
-/// <summary>Finds the entries of the stream that an error names, in Loki's spelling and with the labels that it adds.
-/// </summary>
+/// <summary>Finds the entries of the stream that an error of Loki names. The name can differ from the labels that were
+/// sent, because Loki formats them in its own way and adds labels.</summary>
 internal sealed class SentStreams(PushEntries entries, int[] part)
 {
     private readonly List<SentStream> _streams =

@@ -44,8 +44,9 @@ internal sealed partial record ValidationError(ValidationKind Kind, string Strea
         new("too many structured metadata labels", ValidationKind.MetadataTooMany, "limit: '"),
     ];
 
-    /// <summary>Whether <see cref="Rejects"/> never selects a stored entry. Otherwise Loki's count has to confirm it:
-    /// a time is cut to the second, and a tenant's settings decide which attributes are metadata.</summary>
+    /// <summary>Whether every entry for which <see cref="Rejects"/> is true was certainly rejected. For the other
+    /// kinds, the number of errors in Loki's response has to confirm that: Loki rounds a "too new" timestamp down to
+    /// the second, and a tenant's settings decide which attributes are metadata.</summary>
     public bool IsCertain => Kind is ValidationKind.Labels or ValidationKind.TooOld or ValidationKind.LineTooLong;
 
     public static ValidationError Read(string text)

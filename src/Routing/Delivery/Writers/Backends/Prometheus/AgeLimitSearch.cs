@@ -3,25 +3,27 @@ using Weir.Routing.Delivery.Writers.Bodies;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
-/// <summary>Finds the samples that are too old for an endpoint that rolls rejected requests back.</summary>
-/// <remarks>An accepted sample puts the older ones of its series out of order, so the limit cannot be bisected. The
-/// search moves upwards, and probes only the oldest undecided sample of a series. A rejection covers all older samples
-/// of all series, so a backlog costs about one small request for each scrape interval.</remarks>
+/// <summary>Finds the samples that are too old for an endpoint that, like Prometheus, stores nothing of a rejected
+/// request.</summary>
+/// <remarks>The age limit cannot be bisected, because once a sample is accepted, the older samples of its series are
+/// out of order. So the search moves from old to new, and sends only the oldest undecided sample of a series as a
+/// probe. If a probe is too old, so are all older samples of all series. A backlog therefore costs about one small
+/// request for each scrape interval.</remarks>
 internal sealed class AgeLimitSearch(
     PushEntries entries, SampleRequests requests, SampleSplits splits, SampleMemory memory)
 {
-    /// <summary>How far a request may run ahead of undecided samples. Prometheus rejects samples that are an hour older
-    /// than its newest sample.</summary>
+    /// <summary>The most milliseconds by which a sample that is sent may be newer than the oldest sample that still
+    /// waits. Prometheus rejects samples that are an hour older than its newest sample.</summary>
     public const long LeadMsMax = 30 * 60_000;
 
     private const long InOrderWindowMs = 60 * 60_000;
 
-    /// <summary>The endpoint's age limit moves with the clock, so each probe must advance by at least this many times a
-    /// request's duration, even if it skips very dense samples of one series. Otherwise the samples of all series would
-    /// expire.</summary>
+    /// <summary>The endpoint's age limit moves with the clock, so the search has to be faster than the clock. The
+    /// probes' timestamps may therefore advance by this many times the duration of a request, even if that skips
+    /// samples of a very dense series. Otherwise the samples of all series would expire during the search.</summary>
     private const int SpeedMin = 20;
 
-    /// <summary>A search that needs no more probes than this skips nothing.</summary>
+    /// <summary>The number of probes before a search begins to skip samples for <see cref="SpeedMin"/>.</summary>
     private const int ExactProbes = 32;
 
     private int _probes;

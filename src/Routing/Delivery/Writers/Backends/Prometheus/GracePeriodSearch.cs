@@ -5,10 +5,11 @@ using Weir.Routing.Delivery.Writers.Searching;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
-/// <summary>Finds the samples outside Mimir's grace periods for the past and the future.</summary>
-/// <remarks>Mimir drops a whole series element at its first such sample, and keeps the other elements. An element is a
-/// series within one fragment. The first sample of each element has therefore been evaluated, and is safe to send
-/// again.</remarks>
+/// <summary>Finds the samples whose timestamps are further in the past or the future than Mimir's grace periods
+/// allow.</summary>
+/// <remarks>At the first such sample, Mimir drops the whole <c>TimeSeries</c> element of the request, and keeps the
+/// other elements. An element holds the samples of one series from one fragment. Mimir has therefore checked the first
+/// sample of each element, so that sample is safe to send again as a probe.</remarks>
 internal sealed class GracePeriodSearch(PushEntries entries, SampleRequests requests)
 {
     /// <summary>After this many searches of a push, any sample may be sent as a probe, not only the first of a series.

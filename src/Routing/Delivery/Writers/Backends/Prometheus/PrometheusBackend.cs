@@ -14,8 +14,8 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// cannot be asked what they have.</summary>
 internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : IBackend
 {
-    // The pause after a push with dead letters, so that they are committed before later samples are sent. After a kill,
-    // later samples at the endpoint count as proof that the earlier ones were stored.
+    // The pause after a push with dead letters, so that they are committed before later samples are sent. If a kill
+    // lost the dead letters, the later samples at the endpoint would count as proof that the rejected ones were stored.
     private static readonly TimeSpan LetterCommitTime = TimeSpan.FromMilliseconds(250);
 
     private readonly SampleMemory _memory = new(lane.Time);

@@ -5,9 +5,10 @@ using Weir.Routing.Delivery.Writers.Searching;
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 /// <summary>Finds out which series of a push an earlier attempt has stored, although it failed.</summary>
-/// <remarks>A stored series makes a whole request "out of order", so no request can test several series. Timeouts and
-/// outages affect all series, or those of some ingesters, and a spot check finds both. Every series is checked only
-/// if the spot check has mixed results, or after a 500 that a single series may have caused.</remarks>
+/// <remarks>One stored series makes the endpoint reject a whole request as "out of order", so each series needs its own
+/// test request. A timeout or an outage affects either all series or those of some ingesters, and testing a small
+/// selection of series (a spot check) detects both. Every series is tested only if the spot check has mixed results, or
+/// after a 500 that a single series may have caused.</remarks>
 /// <param name="isRetaken">True if an earlier writer may have sent these samples, and later ones too.</param>
 internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, bool isRetaken)
 {
@@ -73,8 +74,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
             var spot = all[.._spotSeries];
             var seemStored = await SpotCheckAsync(spot, missing, cancel);
             rest = [.. seemStored, .. all[spot.Length..]];
-            // If under a quarter of the series seem stored, assume that none is, and that those are really out of
-            // order.
+            // If under a quarter of the tested series seem stored, assume that the earlier attempt stored nothing, and
+            // that those few series are out of order for another reason.
             var isUnstored = seemStored.Count < spot.Length / 4;
             if (seemStored.Count == spot.Length && await AreNearlyWholeAsync(spot[..ThoroughSeries], cancel))
             {
@@ -96,7 +97,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
     }
 
     /// <summary>Checks whether samples are out of order because an earlier attempt has stored them.</summary>
-    /// <param name="part">One series, or series with one sample each, which the final proof sends whole.</param>
+    /// <param name="part">The samples of one series, or of several series with one sample each. In the second case,
+    /// testing a few is enough, because the search ends by resending the newest sample of each series.</param>
     /// <returns>The samples that are not settled yet.</returns>
     public async ValueTask<int[]> CheckAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
@@ -117,7 +119,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         return [];
     }
 
-    /// <summary>Sends the oldest sample of each series, which is always safe.</summary>
+    /// <summary>Sends the oldest sample of each series, which cannot put another sample of the push out of
+    /// order.</summary>
     /// <param name="missing">Receives the unsent samples of the series that are not stored.</param>
     /// <returns>The series of which the endpoint has a newer sample.</returns>
     private async ValueTask<List<int[]>> SpotCheckAsync(int[][] spot, List<int[]> missing, CancellationToken cancel)
@@ -171,8 +174,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         return wasMissing;
     }
 
-    /// <summary>The series with several samples that have not had a request of their own. They are shuffled, but
-    /// begin with one of each job, because a gateway may route by it.</summary>
+    /// <summary>Lists the series with several samples that have not had a request of their own. They are shuffled, but
+    /// the list begins with one series of each job, because a gateway may route by the <c>job</c> label.</summary>
     private int[][] ListUnchecked(int[] part)
     {
         int[][] all =
@@ -183,7 +186,8 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         return [.. all.DistinctBy(series => SampleSplits.GetJob(entries[series[0]])).Take(SpotSeries / 2).Union(all)];
     }
 
-    /// <returns>False if too many were checked: the series is then unconfirmed.</returns>
+    /// <returns>False if <see cref="CheckedSeriesMax"/> series have been checked already. The samples of this series
+    /// are then marked as unconfirmed.</returns>
     private bool TryBeginCheck(int[] series, in Settlement settled)
     {
         _checked.UnionWith(series);

@@ -11,7 +11,8 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 internal sealed class RepeatPremise(List<Fragment> fragments, SendOrder order, EntryDecoder decode)
 {
     private readonly List<Presumed> _presumed = [];
-    private readonly List<Presumed> _ofSearch = []; // presumed by the running search; counted only when it ends
+    // The samples that the running search presumes stored; moved to _presumed when it ends.
+    private readonly List<Presumed> _ofSearch = [];
     private readonly HashSet<string> _disproved = new(StringComparer.Ordinal);
 
     /// <summary>Whether newer samples may have been sent first, in which case they prove nothing about these.</summary>

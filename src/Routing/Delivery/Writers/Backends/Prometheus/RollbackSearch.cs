@@ -14,12 +14,11 @@ internal sealed class RollbackSearch(
     /// has used up the budget then does not cost other jobs their samples.</summary>
     private const int FreeStepsMax = 32;
 
-    /// <summary>After so many rejections in a row, further halving is unlikely to save samples. It takes up to 32 to
-    /// get from 65,536 series to one.</summary>
+    /// <summary>After this many rejected requests in a row, further halving is unlikely to save samples. Narrowing
+    /// 65,536 series down to one takes 16 halvings of two requests each.</summary>
     private const int RejectionsMax = 32;
 
-    /// <summary>The lower limit on consecutive rejections for series whose previous samples were rejected
-    /// too.</summary>
+    /// <summary>Replaces <see cref="RejectionsMax"/> for series that were also rejected in earlier pushes.</summary>
     private const int ExpectedRejectionsMax = 4;
 
     private int _freeSteps = FreeStepsMax;
@@ -53,8 +52,8 @@ internal sealed class RollbackSearch(
         }
     }
 
-    /// <summary>Splits a rejected part by job and sender. It works breadth first, so that senders without errors are
-    /// delivered before the others use up the steps.</summary>
+    /// <summary>Splits a rejected part by job and sender, and sends the pieces. It works breadth first, so that the
+    /// samples of senders without errors are delivered before the others use up the search budget.</summary>
     /// <returns>The parts that are still rejected.</returns>
     private async ValueTask<List<Rejected>> SeparateSendersAsync(Rejected whole, CancellationToken cancel)
     {

@@ -16,8 +16,8 @@ internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)
     private static readonly TimeSpan TrackedFor = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
-    /// <summary>The time in each <see cref="Period"/> for search requests beyond the lane's usual limit. A fast
-    /// endpoint therefore allows more of them.</summary>
+    /// <summary>The time in each <see cref="Period"/> that searches may spend on requests after they have used up the
+    /// lane's usual number of search steps. The faster the endpoint, the more requests fit into it.</summary>
     private static readonly TimeSpan ExtraTimeMax = TimeSpan.FromSeconds(20);
 
     /// <summary>The minimum time that is charged for an extra search step, which limits them to 1,000 a

@@ -14,8 +14,8 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// after the older ones were attempted, because it puts them out of order.</remarks>
 internal sealed class SampleSearch : EntrySearch
 {
-    /// <summary>The most splits by order. A rejected series with descending timestamps would otherwise be split once
-    /// for each sample.</summary>
+    /// <summary>How often a search may divide samples with <see cref="SampleSplits.GroupByOrder"/>. Without a limit, a
+    /// rejected series with descending timestamps would be split once for each sample.</summary>
     private const int OrderSplitsMax = 16;
 
     private readonly bool _isRetaken;
@@ -28,7 +28,8 @@ internal sealed class SampleSearch : EntrySearch
     private readonly RollbackSearch _rollback;
     private readonly GracePeriodSearch _grace;
     private int _orderSplits;
-    private bool _wasInDoubt; // only a spot check says that the earlier attempt was not stored
+    // An earlier attempt is assumed not to be stored, but only a few of its series were tested.
+    private bool _wasInDoubt;
     private bool _isAgeRuledOut; // the endpoint calls samples too old, but accepts the oldest
     // How far the search may overdraw the resend budget. Null while the search is not charged to it.
     private int? _overdraftMax;
@@ -57,7 +58,8 @@ internal sealed class SampleSearch : EntrySearch
     }
 
     /// <summary>Sends the series that were rejected recently, and samples that are out of order, in requests of their
-    /// own. The other request is then accepted, so a persistent rejection needs no resend.</summary>
+    /// own. The endpoint then accepts the request with the remaining samples, so a series that is always rejected does
+    /// not cause them to be resent.</summary>
     /// <returns>False, with nothing sent, when no rejection is expected.</returns>
     public async ValueTask<bool> TrySendApartAsync(CancellationToken cancel)
     {
@@ -65,7 +67,8 @@ internal sealed class SampleSearch : EntrySearch
         var isTracking = _memory.IsTracking;
         var (suspects, others) = Entries.Separate(Entries.All, entry => Memory.WasRefused(entry.Stream));
         if (suspects.Length == 0 && (!isTracking || others.Length == 0)) return false;
-        // Send the recently rejected series first: after a kill, a push counts as sent if the endpoint has the others.
+        // Send the recently rejected series first. After a kill, the whole push counts as sent if the endpoint has the
+        // other series, so those must not be sent before these.
         var answer = suspects.Length == 0 ? default : await Port.SettleAsync(
             Entries.Slice(suspects, withMetadata: others.Length == 0), RetryPolicy.Endless, cancel);
         if (others.Length > 0)
@@ -81,7 +84,8 @@ internal sealed class SampleSearch : EntrySearch
         return true;
     }
 
-    /// <summary>Whether a request was rolled back, and neither its age nor an earlier attempt explains that.</summary>
+    /// <summary>Whether the endpoint has rejected a whole request because of some sample, and the cause is neither the
+    /// age of the samples nor an earlier attempt that stored them.</summary>
     public bool IsUnexplained(int[] part, in Settlement answer) => answer.Verdict == Verdict.Tainted
         && !SampleRefusal.IsRestKept(answer) && !IsAgeLimit(part, answer) && !MayBeRepeated(part, answer);
 
@@ -98,8 +102,9 @@ internal sealed class SampleSearch : EntrySearch
         return base.ProbeAsync(part, cancel);
     }
 
-    /// <remarks>If this request fails, the push may also have failed, hidden by its rejection. A retry could then store
-    /// a newest sample ahead of the older ones.</remarks>
+    /// <remarks>If this probe fails, the original push may also have failed for some series, with its rejection hiding
+    /// that failure. Retrying the probe could then store the newest sample of such a series and put the older ones out
+    /// of order. So the series are resent first.</remarks>
     protected override async ValueTask<Settlement> ProbeNewestAsync(int[][] streams, CancellationToken cancel)
     {
         var part = Join(streams);
@@ -140,8 +145,9 @@ internal sealed class SampleSearch : EntrySearch
 
         if (SampleRefusal.IsRestKept(settled) && (part.Length > 1 || settled.IsInDoubt))
         {
-            // Let the search overdraw the resend budget by twice the part, which bisecting costs. It is not charged if
-            // the rejection may only be due to a repeat after a lost response.
+            // Let the search overdraw the resend budget by twice the number of samples, which is what bisecting them
+            // costs. The search is not charged to the budget if the samples may be out of order only because an earlier
+            // attempt stored them.
             _overdraftMax = settled.IsInDoubt && SampleRefusal.IsOutOfOrder(settled) ? null : 2 * part.Length;
             await ConfirmAsync(part, settled, cancel);
             _overdraftMax = null;
@@ -183,7 +189,8 @@ internal sealed class SampleSearch : EntrySearch
             // Widen the margin for the next round, because the age limit moves with the clock during the search.
             margin = 2 * (margin + _requests.RequestTime);
             Reject(tooOld, answer);
-            // Send the samples that a probe has overtaken. They are not in doubt, since the probe explains a rejection.
+            // Send the samples that are older than a stored probe of their series. They are not sent as in doubt,
+            // because the probe explains it if they are rejected as out of order.
             await SendAsync([skipped], isInDoubt: false, cancel);
             _isAgeRuledOut = tooOld.Length == 0;
             open = rest;
@@ -196,7 +203,9 @@ internal sealed class SampleSearch : EntrySearch
         NoteOutcomes(part);
     }
 
-    /// <returns>False, with nothing sent, if the order of the samples explains nothing.</returns>
+    /// <summary>Rejects the samples if the endpoint is known to have newer ones in all their series. Otherwise sends
+    /// the samples that are out of order separately from the others.</summary>
+    /// <returns>False, with nothing sent, if the order of the samples does not explain the rejection.</returns>
     private async ValueTask<bool> TrySettleByOrderAsync(int[] part, Settlement answer, CancellationToken cancel)
     {
         if (_isRetaken && answer.IsInDoubt) return false; // they may be out of order because they are already stored
@@ -329,8 +338,9 @@ internal sealed class SampleSearch : EntrySearch
         var left = Entries.NotRefused(suspects);
         var isExplained = (isOutOfOrder && settled.IsInDoubt) || (left.Length < suspects.Length
             && (named.Length == 0 || left.Length == 0 || SampleRefusal.IsTooOld(settled)));
-        // If the rejection is unexplained, it was about an older sample, so those are unconfirmed. If one series is out
-        // of order, all may be.
+        // If the search has not found the rejected sample, it must be one that is not the newest of its series, so mark
+        // those as unconfirmed. After "out of order", do that for all series, and not only for those that the response
+        // names.
         if (!isExplained) Entries.Refuse(Older(isOutOfOrder ? part : suspects), settled.AsUnconfirmed());
     }
 
@@ -376,7 +386,8 @@ internal sealed class SampleSearch : EntrySearch
         else refuse(series, answer);
     };
 
-    /// <summary>The reason for samples among which the search could not find the rejected ones.</summary>
+    /// <summary>Sets the dead letter reason for a group of samples in which the search could not tell the rejected
+    /// samples from the stored ones.</summary>
     private static Settlement AsUnproven(in Settlement answer, bool isInDoubt) =>
         answer.Because(isInDoubt ? DropReason.Unconfirmed : DropReason.PartlyStored);
 

@@ -11,8 +11,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Tempo;
 
-/// <summary>The backend for any receiver of traces. Tempo cannot be recognized, and may be behind a collector, so the
-/// backlog of an outage is paced for all receivers.</summary>
+/// <summary>The backend for any receiver of traces. Tempo silently discards traces that arrive too fast. It cannot be
+/// recognized, and may be behind a collector, so the backlog of an outage is sent at a limited rate to every receiver
+/// except another Weir node.</summary>
 internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBackend
 {
     /// <summary>The usual maximum of traces in a paced request. A whole push of small spans could exceed Tempo's limit

@@ -7,8 +7,9 @@ namespace Weir.Routing.Delivery.Writers.Backends.Tempo;
 /// for other senders.</param>
 internal readonly record struct PaceSetting(double TracesPerSecond, bool IsConfigured);
 
-/// <summary>Paces the traces that an outage has left waiting, for all lanes of an endpoint and tenant. Tempo discards
-/// traces above 10,000 live ones and answers 200, so it sustains about 650 a second. Thread-safe.</summary>
+/// <summary>Limits the rate at which the backlog of traces is sent after an outage, for all lanes of an endpoint and
+/// tenant. Tempo holds at most 10,000 traces in memory ("live traces"), and discards further ones although it answers
+/// 200. It therefore sustains about 650 traces a second. Thread-safe.</summary>
 internal sealed class TracePace(TimeProvider time)
 {
     // The burst that the pace allows, in seconds of traces.
@@ -19,8 +20,8 @@ internal sealed class TracePace(TimeProvider time)
     private const double OutageMin = 5;
 
     /// <summary>Unless <c>backlog_traces_per_second</c> is set, a standalone node sends a backlog at most this many
-    /// times faster than it accumulated. Its first traces are exempt, and the pace is never below twice the current
-    /// input rate.</summary>
+    /// times faster than it accumulated. The first <see cref="FirstTraces"/> traces of the backlog are exempt, and the
+    /// rate is never below twice the current input rate.</summary>
     private const int SpeedUpMax = 20;
 
     private const int FirstTraces = 500;

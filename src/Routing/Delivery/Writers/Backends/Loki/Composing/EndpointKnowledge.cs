@@ -4,8 +4,9 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
 /// <summary>When a request may be sent, and whether its response can be trusted.</summary>
 /// <param name="ProofWait">The part of <paramref name="Wait"/> that only serves to keep Loki from sharding a stream
-/// with old timestamps, which could hide a rejection.</param>
-/// <param name="MayHideError">Loki may shard the stream, and report the error of the last shard only.</param>
+/// with old timestamps. Sharding could hide a rejection.</param>
+/// <param name="MayHideError">True if Loki may shard the stream. It then reports only the error of the last
+/// shard.</param>
 internal sealed record Departure(TimeSpan Wait, TimeSpan ProofWait, bool MayHideError)
 {
     public static readonly Departure Now = new(TimeSpan.Zero, TimeSpan.Zero, MayHideError: false);
@@ -31,11 +32,13 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     private const double LagTolerance = 4;
 
     /// <summary>The longest wait, in seconds, to keep Loki from sharding a stream. A stream that would have to wait
-    /// longer is sharded already.</summary>
+    /// longer is assumed to be sharded already. The limit does not apply to a stream that Loki has recently
+    /// rejected.</summary>
     private const double ProofWaitMax = 2;
 
-    // Loki rejects only some lines of a stream whose lag is within this distance of its out-of-order window. Such a lag
-    // must stay constant for longer before it is trusted.
+    // A stream's lag is how far its timestamps are behind the clock. If the lag is within this distance of Loki's
+    // out-of-order window, Loki may reject only some of the lines. Such a lag counts as constant only after
+    // SteadyAtEdgeAfter.
     private const double EdgeWidth = 5 * Minute;
     private const double SteadyAtEdgeAfter = 10 * Minute;
 
@@ -61,7 +64,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     /// <summary>How often Loki has rejected a stream for its rate.</summary>
     public int RateLimits => _rateLimits;
 
-    /// <summary>Whether Loki has rejected a late or fast stream within the last hour.</summary>
+    /// <summary>Whether, within the last hour, Loki has rejected entries as too far behind or for exceeding the
+    /// per-stream rate limit.</summary>
     public bool HasRejections
     {
         get
@@ -79,8 +83,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Whether Loki has reported its per-stream rate limit within the last hour, so that fast streams are
-    /// paced.</summary>
+    /// <summary>Whether Loki has reported its per-stream rate limit within the last hour. Streams that may exceed the
+    /// limit are then slowed down.</summary>
     public bool IsPacing
     {
         get
@@ -105,8 +109,9 @@ internal sealed class EndpointKnowledge(TimeProvider time)
 
     private double Now => time.GetElapsedTime(_createdAt).TotalSeconds;
 
-    /// <summary>Marks the streams of a push as new, fast or recently rejected, and sets their threshold for late
-    /// entries.</summary>
+    /// <summary>Sets the risks of each stream of a push: whether Loki may have to create it, whether it may exceed the
+    /// per-stream rate limit, whether it was recently rejected, and before which timestamp its entries may be too far
+    /// behind.</summary>
     public void Assess(IReadOnlyList<PushedStream> streams)
     {
         var clock = UnixNanoseconds.Of(time.GetUtcNow());
@@ -119,7 +124,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
             {
                 var state = GetState(stream.Hash, now);
                 stream.IsNew = now - state.AcceptedAt > ActiveFor;
-                // A stream that was rate limited in the last minute is fast, because other nodes may share its limit.
+                // A stream that was rate limited in the last minute may be limited again at any rate, because other
+                // nodes may send to the same stream.
                 var isLimited = now - state.Pace?.LimitedAt < Minute;
                 stream.IsFast = isLimited || state.BurstBytes + stream.Bytes > GetBurst(now);
                 stream.LateBefore = Math.Max(clock, state.Newest) - lateAfter;
@@ -128,9 +134,11 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Whether a late stream needs its own request in this push, to prove that Loki accepts it. A stream with
-    /// a constant lag, as with a wrong time zone, needs one only once a minute: Loki's window only moves forward, so
-    /// two proofs vouch for the lines between them.</summary>
+    /// <summary>Whether a stream with old timestamps needs a request of its own in this push, to prove that Loki
+    /// accepts it.</summary>
+    /// <remarks>A stream that is always equally far behind the clock, as with a wrong time zone, needs such a request
+    /// only once a minute. Loki's out-of-order window only moves forward, so if Loki accepts two such requests, it has
+    /// also accepted the lines between them.</remarks>
     public bool IsDue(PushedStream stream)
     {
         lock (_gate)
@@ -151,8 +159,10 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         lock (_gate) return GetState(stream, Now).ShardedHours += hours;
     }
 
-    /// <summary>The size of the requests into which a late or fast stream is cut, in bytes.</summary>
-    /// <param name="mayWait">Whether the lane's budget allows waits that keep a late stream unsharded.</param>
+    /// <summary>The maximum size in bytes of each request of a stream that is sent alone, because of its old timestamps
+    /// or its high rate.</summary>
+    /// <param name="mayWait">Whether the lane's <see cref="ProofBudget"/> allows waiting, to keep Loki from sharding a
+    /// stream with old timestamps.</param>
     public int GetPieceBytes(PushedStream stream, bool mayWait)
     {
         lock (_gate)
@@ -181,8 +191,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     }
 
     /// <summary>Updates the state of a request's streams after Loki has accepted or rejected it.</summary>
-    /// <returns>The number of earlier lines that can no longer be proven, because their stream was rejected
-    /// since.</returns>
+    /// <returns>The number of <see cref="StreamState.UnprovenLines"/> of earlier requests that stay unverified, because
+    /// Loki has since rejected entries of their stream.</returns>
     public int NoteAnswered(ComposedRequest request, bool isAccepted)
     {
         lock (_gate)
@@ -229,7 +239,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     }
 
     /// <summary>Records that Loki has rejected entries of a stream because of its rate.</summary>
-    /// <param name="streams">The hashes that the stream can have, because Loki adds labels to its name.</param>
+    /// <param name="streams">The possible hashes of the stream. There can be several, because the stream in Loki's
+    /// error may have labels that Loki has added.</param>
     /// <param name="rate">The limit from Loki's response, in bytes per second; null if a query found the loss.</param>
     public void NoteRateLimit(IEnumerable<int> streams, double? rate)
     {

@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>Consecutive entries of one stream element and one origin, in ascending time. Requests are composed of runs,
-/// so that nothing is allocated per line.</summary>
+/// <summary>Consecutive entries of one element of a push's <c>streams</c> field, in ascending time, that come from the
+/// same queued fragment. Requests are composed of such runs, so that nothing is allocated per line.</summary>
 /// <param name="request">The decoded fragment, which a <see cref="FragmentCutter"/> owns.</param>
 /// <param name="start">The offset of the first entry's content, after its tag and length.</param>
 internal sealed class EntryRun(byte[] request, int start, int firstLength)
@@ -34,8 +34,9 @@ internal sealed class EntryRun(byte[] request, int start, int firstLength)
 
     private ReadOnlySpan<byte> Rest => request.AsSpan((start + firstLength).._end);
 
-    /// <summary>Adds the reader's entry if it follows directly. Any field in between ends the run: copied into a merged
-    /// element, one host's field could change the labels of another host's lines.</summary>
+    /// <summary>Adds the reader's current entry if it directly follows the run. Any other protobuf field between the
+    /// two ends the run. Runs are copied as bytes into stream elements that several hosts can share, so one host's
+    /// field could otherwise change the labels of another host's lines.</summary>
     public bool TryAdd(in PushRequestReader reader, int contentStart, int bytesMax)
     {
         var length = reader.EntryContent.Length;

@@ -31,8 +31,8 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     public List<EntryRun> ReadEntries(IEnumerable<Fragment> fragments) =>
         [.. fragments.SelectMany(fragment => Read(fragment, runBytesMax: 0))];
 
-    /// <summary>Creates one fragment for each section, without decoding. They are released with the cutter, unless they
-    /// are passed to <see cref="Keep"/>.</summary>
+    /// <summary>Creates one fragment for each <see cref="FragmentSection"/>, without encoding it again. The new
+    /// fragments are released when the cutter is disposed, unless they are passed to <see cref="Keep"/>.</summary>
     public List<Fragment> SplitSections(Fragment fragment)
     {
         if (fragment.Sections.Length == 0) return [fragment];
@@ -59,7 +59,8 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
         return parts;
     }
 
-    /// <summary>Transfers the ownership of the sections among these fragments to the caller.</summary>
+    /// <summary>Makes the caller the owner of those fragments that <see cref="SplitSections"/> has created, so that the
+    /// cutter does not release them.</summary>
     public void Keep(List<Fragment> fragments) => _sections.ExceptWith(fragments);
 
     /// <summary>Encodes runs into a new fragment. Consecutive runs with equal labels become one stream

@@ -4,10 +4,10 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal static class LokiLimits
 {
-    /// <summary><c>per_stream_rate_limit</c> is 3 MiB a second.</summary>
+    /// <summary>Bytes per second, a little below Loki's default <c>per_stream_rate_limit</c> of 3 MiB.</summary>
     public const double StreamRate = 3_000_000;
 
-    /// <summary><c>per_stream_rate_limit_burst</c> is 15 MiB.</summary>
+    /// <summary>Bytes, a little below Loki's default <c>per_stream_rate_limit_burst</c> of 15 MiB.</summary>
     public const double StreamBurst = 15_000_000;
 
     /// <summary>The distributor shards a stream when its bytes per second plus the request exceed 1.5 MiB. So a stream

@@ -21,8 +21,8 @@ internal sealed class ProofBudget(TimeProvider time)
 
     private TimeSpan Earned => time.GetElapsedTime(_beganAt) * Share;
 
-    /// <summary>Whether the budget starts afresh with the next wait, so that a quiet day earns no more than the
-    /// allowance.</summary>
+    /// <summary>Whether the next wait starts a new budget. Otherwise the time of a quiet day would add up to far more
+    /// than <see cref="Allowance"/>.</summary>
     private bool IsRested => _spent == TimeSpan.Zero || Earned - _spent >= Allowance;
 
     /// <summary>Schedules requests that are sent together, and deducts their wait from the budget.</summary>

@@ -35,8 +35,8 @@ internal sealed class PushedStream(int hash)
 
     public bool IsLate => Oldest < LateBefore;
 
-    /// <summary>Whether Loki has recently rejected entries of the stream. Its delivery is then proven, whatever that
-    /// costs.</summary>
+    /// <summary>Whether Loki has recently rejected entries of the stream. Waits that keep Loki from sharding the stream
+    /// are then not limited by the <see cref="ProofBudget"/>.</summary>
     public bool WasRejected { get; set; }
 
     /// <summary>Adds the time range and line count of the stream's next entries in the push.</summary>

@@ -7,16 +7,19 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
 /// <summary>The inputs that decide how a push is divided into requests.</summary>
-/// <param name="NeedsProof">Whether late and fast streams get their own requests. Otherwise they share the request of
-/// the others.</param>
-/// <param name="MayWait">A late stream may be paced to keep it unsharded.</param>
+/// <param name="NeedsProof">Whether streams that Loki may reject for their old timestamps or their high rate get their
+/// own requests. Otherwise they share the request of the other streams.</param>
+/// <param name="MayWait">Whether a stream with old timestamps may be slowed down, to keep Loki from sharding
+/// it.</param>
 internal sealed record CompositionRules(
     EndpointSettings Endpoint, EndpointKnowledge Knowledge, DateTimeOffset Now, bool NeedsProof, bool MayWait);
 
-/// <summary>Divides the fragments of one push into requests whose responses prove delivery. Loki reports only the error
-/// of the last stream element, so a late or fast stream gets its own request, as one element. The other streams share a
-/// request that ends with the new streams, or else with the largest. It does no I/O.</summary>
-/// <remarks>A fragment is encoded again only if a stream has to leave it, and has no section of its own.</remarks>
+/// <summary>Divides the fragments of one push into requests whose responses prove delivery. It does no I/O.</summary>
+/// <remarks>Loki reports only the error of the last element in a request's <c>streams</c> field. So a stream that Loki
+/// may reject for its old timestamps (a "late" stream) or its high rate (a "fast" stream) gets its own request, as one
+/// element. The other streams share a request that ends with the new streams, or else with the largest. A fragment is
+/// encoded again only if a stream has to be taken out of it, and that stream is not in a separately compressed
+/// section.</remarks>
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal sealed class RequestComposer
 {
@@ -153,13 +156,15 @@ internal sealed class RequestComposer
     private List<PushedStream> ChooseOwn()
     {
         var own = _streams.FindAll(stream => stream.IsFast || (stream.IsLate && _knowledge.IsDue(stream)));
-        // If only one stream would share a request, it is alone anyway, so count it as such if it is late.
+        // If only one stream is left for the shared request, it is sent alone anyway. If it has old timestamps, treat
+        // that request as its own, so that the response counts as proof.
         if (own.Count == _streams.Count - 1) own.AddRange([.. _streams.Except(own).Where(stream => stream.IsLate)]);
         return own;
     }
 
-    /// <summary>Returns the largest stream if it has to be moved to the end. A rate limit below Loki's default is
-    /// reported only if a large stream is the last element, in one piece.</summary>
+    /// <summary>Returns the largest stream if it has to be moved to the end of the shared request; otherwise null. Loki
+    /// reports only the error of the last stream element. So if its rate limit is below the default, Weir learns that
+    /// only when a large stream comes last, as a single element.</summary>
     private PushedStream? FindMisplacedLargest(List<PushedStream> shared)
     {
         var largest = shared.MaxBy(stream => stream.Bytes);
@@ -186,8 +191,8 @@ internal sealed class RequestComposer
         return new ComposedRequest(fragments, shared);
     }
 
-    /// <summary>Adds the requests of the late and fast streams. The streams take turns, so that neighbouring requests
-    /// can be sent at the same time.</summary>
+    /// <summary>Adds the requests of the streams that are sent alone. The requests alternate between the streams, so
+    /// that neighbouring requests can be sent at the same time.</summary>
     private void AddOwnRequests(List<ComposedRequest> requests, List<PushedStream> own)
     {
         var endpoint = _rules.Endpoint;
@@ -213,13 +218,15 @@ internal sealed class RequestComposer
     private Fragment? FindWhole(PushedStream stream) => stream.Elements > 1 ? null
         : _fragments.Find(fragment => fragment.Elements is [var only] && only.Stream == stream.Hash);
 
-    /// <summary>Whether a late stream must be sorted. Otherwise hosts or replicas that share it would push each other's
-    /// entries out of Loki's window.</summary>
+    /// <summary>Whether the entries of a stream with old timestamps must be sorted by time. If several hosts or
+    /// replicas write to the stream, the newer entries of one would otherwise make Loki reject the older entries of
+    /// another as too far behind.</summary>
     private bool NeedsSorting(PushedStream stream) =>
         stream.IsLate && (stream.Disorder > Skew || GetAgeGroup(stream.Oldest) != GetAgeGroup(stream.Newest));
 
-    /// <summary>Entries before, near and after Loki's age limit get separate requests. Otherwise only a response that
-    /// lists every old entry could show that the others are stored.</summary>
+    /// <summary>Returns 0 for a timestamp that is older than Loki's age limit, 1 for one that soon will be, and 2 for
+    /// the others. Each group gets separate requests. In a mixed request, only a response that lists every old entry
+    /// could show that the other entries are stored.</summary>
     private int GetAgeGroup(long timestamp) => timestamp < _cutoff ? 0 : timestamp < _cutoff + CutoffMargin ? 1 : 2;
 
     private List<ComposedRequest> Cut(PushedStream stream, IEnumerable<EntryRun> runs, int pieceBytes)

@@ -1,7 +1,8 @@
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>The rate at which a fast stream is sent after Loki has reported its rate limit. It starts below that limit,
-/// and rises while Loki accepts the stream, because sharding or an operator can raise the limit.</summary>
+/// <summary>The rate at which a stream is sent if it may exceed the per-stream rate limit that Loki has reported. The
+/// rate starts below that limit, and rises while Loki accepts the stream, because sharding or an operator can raise the
+/// limit.</summary>
 internal sealed class StreamPace(double limit)
 {
     private const double StartShare = 0.9;

@@ -26,7 +26,8 @@ internal sealed class StreamState
     /// request. If its next own request is accepted too, they count as stored.</summary>
     public int UnprovenLines { get; set; }
 
-    /// <summary>The number of hours for which the stream has needed a time shard.</summary>
+    /// <summary>For how many different hours rejected entries of the stream were moved by <see cref="TimeShards"/>. An
+    /// hour counts again in each request that has such entries.</summary>
     public int ShardedHours { get; set; }
 
     public double RejectedAt { get; set; } = Never;
@@ -40,16 +41,19 @@ internal sealed class StreamState
 
     public double LaggingSince { get; set; }
 
-    /// <summary>Null until the stream is fast at an endpoint that has reported its rate limit.</summary>
+    /// <summary>The rate at which the stream is sent. Null until Loki has reported its per-stream rate limit, and the
+    /// stream has exceeded it or may do so.</summary>
     public StreamPace? Pace { get; set; }
 
     /// <summary>Bytes above Loki's rate limit for a stream: the used part of the burst.</summary>
     public double BurstBytes { get; private set; }
 
-    /// <summary>Bytes above <see cref="LokiLimits.UnshardedRate"/>.</summary>
+    /// <summary>A leaky bucket of sent bytes that drains at <see cref="LokiLimits.UnshardedRate"/>. It decides how long
+    /// a request must wait so that Loki does not shard the stream.</summary>
     public double ShardBytes { get; private set; }
 
-    /// <summary>Bytes sent since the stream was last quiet.</summary>
+    /// <summary>A leaky bucket of sent bytes that drains at <see cref="QuietRate"/>. Requests need no wait against
+    /// sharding while they fit into it, up to <see cref="LokiLimits.UnshardedBurst"/>.</summary>
     public double BusyBytes { get; private set; }
 
     public void Drain(double now, double streamRate)
@@ -65,14 +69,16 @@ internal sealed class StreamState
     public void Add(int bytes, double streamBurst)
     {
         SentAt = _drainedAt;
-        // Keep up to two bursts, so that a stream above the limit still counts as fast between its requests.
+        // Count up to twice the burst, so that a stream above Loki's rate limit is still recognized as such after the
+        // bucket has drained a little between two requests.
         BurstBytes = Math.Min(BurstBytes + bytes, 2 * streamBurst);
         ShardBytes = Math.Min(ShardBytes + bytes, ShardBytesMax);
         BusyBytes = Math.Min(BusyBytes + bytes, 2 * LokiLimits.UnshardedBurst);
     }
 
-    /// <summary>Counts a request again when it is answered, because after retries it has drained from the buckets
-    /// before Loki measured it.</summary>
+    /// <summary>Makes sure that the buckets for sharding hold at least the bytes of a request that has just been
+    /// answered. If the request was retried, the bytes from <see cref="Add"/> have drained before Loki received
+    /// them.</summary>
     public void NoteArrived(int bytes)
     {
         ShardBytes = Math.Max(ShardBytes, bytes);

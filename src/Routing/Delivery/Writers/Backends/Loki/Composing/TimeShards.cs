@@ -10,13 +10,14 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 /// time sharding uses. Selectors of the original stream also match these streams.</summary>
 /// <remarks>An hour's shard accepts its entries in any order. A day's shard can reject them like the original stream,
 /// but takes far less of the tenant's stream limit.</remarks>
-/// <param name="ownOffset">Seconds by which the shards that only this lane writes begin before their day.</param>
+/// <param name="ownOffset">A random number of seconds that <see cref="MoveUnsent"/> subtracts from the start time in
+/// the label, so that this lane does not share those shards with other senders.</param>
 internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders encoders, int ownOffset)
 {
     public const int Hour = 3600;
 
-    /// <summary>A late stream with this many bytes in one push counts as heavy: a few nodes that send as much would
-    /// together make Loki shard it.</summary>
+    /// <summary>A stream with old timestamps counts as heavy if it has this many bytes in one push. A few nodes that
+    /// send as much would together make Loki shard it because of its rate.</summary>
     public const int HeavyBytes = 256 * 1024;
 
     private const int Day = 24 * Hour;
@@ -47,8 +48,9 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
         return cutter.Write(entries, isKept: true);
     }
 
-    /// <summary>Moves the old entries of a heavy stream, which were never sent, to shards of this lane alone. In a
-    /// stream that Loki shards, a rejection can be hidden, and never says which entries it concerns.</summary>
+    /// <summary>Moves the old entries of a heavy stream (see <see cref="HeavyBytes"/>) to daily time shards that only
+    /// this lane writes, before they are first sent. Waiting for a rejection would not work: if Loki shards the stream
+    /// because of its rate, it can hide the rejection, and never says which entries it has rejected.</summary>
     public ComposedFragment MoveUnsent(Fragment fragment, long before)
     {
         using var cutter = new FragmentCutter(encoders);

@@ -51,14 +51,16 @@ internal sealed class DoubtfulStream(IReadOnlyDictionary<string, string> labels)
         return true;
     }
 
-    /// <summary>Whether Loki can show this stream with exactly these labels.</summary>
+    /// <summary>Whether a stream that Loki reports with these labels can be this stream. It must have all labels of
+    /// this stream, and no others except those that Loki adds.</summary>
     public bool IsShownAs(IReadOnlyDictionary<string, string> shown)
     {
         var more = new Dictionary<string, string>(StringComparer.Ordinal);
         return IsNamedBy(shown, more) && more.Count == 0;
     }
 
-    /// <returns>This stream if no label would remain.</returns>
+    /// <summary>Returns a copy of the stream without some of its labels.</summary>
+    /// <returns>The unchanged stream if no label would remain.</returns>
     public DoubtfulStream Without(Func<string, bool> isLeftOut)
     {
         var rest = labels.Where(label => !isLeftOut(label.Key)).ToDictionary();

@@ -31,8 +31,8 @@ internal sealed class LokiLookup(BackendContext lane, IPushPort port) : ILookup
                 return lookup with { IsServerDown = true };
             if (tries == 1 || lookup.Outcome is not (LookupOutcome.Failed or LookupOutcome.Unreachable)) return lookup;
 
-            // Wait and retry. The first failure is not reported, since a load balancer may have closed an idle
-            // connection.
+            // Wait and retry. The first failure does not count as a problem yet, since a load balancer may have closed
+            // an idle connection.
             var wait = new PushStep.Wait(SettleTime, lookup.ToAnswer());
             await port.WaitAsync(wait with { IsFirstFailure = tries == Reconciliation.FailuresMax }, cancel);
         }

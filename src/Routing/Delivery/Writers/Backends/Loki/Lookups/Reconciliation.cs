@@ -39,8 +39,8 @@ internal sealed class Reconciliation(
     /// <summary>The most entries of a page, which is Loki's default limit.</summary>
     public const int PageEntriesMax = 5000;
 
-    // The smallest page size of a query. Pages have room for twice the sought entries, but smaller ones than this would
-    // only take more queries.
+    // The smallest page size of a query. A page has room for twice as many entries as are looked up, but at least for
+    // this many, because smaller pages would only take more queries.
     private const int PageEntriesMin = 100;
 
     // Loki's error for a page that is too large: "limit > max_entries_limit_per_query (5000 > 1000)".
