@@ -58,7 +58,7 @@ internal static class EntrySource
     public static IEnumerable<string> SelectValues(IEnumerable<Label> metadata) =>
         metadata.Where(pair => MetadataNames.Contains(pair.Name)).Select(pair => pair.Value);
 
-    /// <summary>Identifies an entry by its source and its first line. Never 0.</summary>
+    /// <summary>Returns the id of an entry: a hash of its source, its timestamp and its first line. Never 0.</summary>
     public static ulong GetEntryId(ulong source, long timestamp, ReadOnlySpan<byte> line) =>
         TableHash.Of(line[..Math.Min(line.Length, IdBytesMax)], source + (ulong)timestamp) | 1;
 

@@ -36,7 +36,8 @@ internal sealed record FieldCondition(Func<ReadOnlySpan<byte>, bool> Accepts, st
     public static bool Holds(double value, string sign, double bound) =>
         sign switch { "<" => value < bound, "<=" => value <= bound, ">" => value > bound, _ => value >= bound };
 
-    /// <summary>A regular expression for a value with <c>*</c> or <c>|</c>. It also matches the value itself.</summary>
+    /// <summary>Converts a filter value with wildcards (<c>*</c>) or alternatives (<c>|</c>) to a regular expression.
+    /// The expression also matches the unsplit value, so <c>a|b</c> matches "a", "b" and "a|b".</summary>
     public static string ToRegex(string value) => string.Join('|', TextTerm.SplitAlternatives(value).Append(value)
         .Select(one => one == "*" ? ".+" : string.Concat(one.Select(letter =>
             letter == '*' ? ".*" : @"\.+?()|[]{}^$".Contains(letter) ? $"\\{letter}" : $"{letter}"))));

@@ -6,8 +6,10 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Routing.Expressions.Filters;
 
-/// <summary><c>name=value</c> or <c>name&gt;=5</c>: tests the label of that name, else the metadata, else the field of
-/// a JSON, logfmt or access log line. A missing field has the empty value. Thread-safe.</summary>
+/// <summary>A filter term such as <c>name=value</c> or <c>name&gt;=5</c>. It tests the label of that name, else the
+/// metadata, else the field of a JSON, logfmt or access log line. A missing field has the empty value. The name
+/// <c>service</c> is special: it is tested against the names of the line's service, and not against a field in the
+/// line. Thread-safe.</summary>
 /// <param name="asWord">The whole term as a search word, if a line that contains the term literally should match
 /// too.</param>
 internal sealed class FieldTerm(string name, FieldCondition condition, bool isNegated, TextPattern? asWord = null)

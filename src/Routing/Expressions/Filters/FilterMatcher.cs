@@ -74,7 +74,8 @@ internal sealed class FilterMatcher(LogFilter filter, IReadOnlyList<string>? wan
     public LineLevel LevelOf(ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
         Level ?? LineLevels.Of(_streamLevel, metadata, line);
 
-    /// <summary>Whether a line has an excluded word or phrase. In a first line, it excludes the whole entry.</summary>
+    /// <summary>Whether the line contains a word or phrase that the filter negates, such as <c>-healthcheck</c>. If the
+    /// first line of an entry does, callers reject the whole entry.</summary>
     public bool Excludes(ReadOnlySpan<byte> line)
     {
         foreach (var text in _texts)

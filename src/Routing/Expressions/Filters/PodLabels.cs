@@ -11,7 +11,8 @@ internal static partial class PodLabels
     public const string Namespace = "namespace";
     public const string Pod = "pod";
 
-    /// <returns>Null unless the lines are those of a pod. Kubernetes events have a namespace too.</returns>
+    /// <returns>The Kubernetes namespace, or null if the stream's lines do not come from a pod. A namespace label alone
+    /// does not prove a pod, because Kubernetes events have that label too.</returns>
     public static string? FindNamespace(LabelSet stream)
     {
         if (!stream.TryGet(Namespace, out var space)) return null;

@@ -35,8 +35,8 @@ internal static partial class PodNames
 
     private const string AnyTaskId = "-????????";
 
-    /// <summary>The only eight-letter words that Weir 0.10.0 distinguished from ids. It removed any other suffix of
-    /// this length.</summary>
+    /// <summary>Eight-letter words that never count as a task id at the end of a pod name. Weir 0.10.0 knew only these
+    /// words, and removed any other suffix of this length from a pod name as an id.</summary>
     private const string Words = "consumer|database|debugger|exporter|frontend|importer|keycloak|launcher|listener"
         + "|migrator|netshoot|operator|postgres|producer|rabbitmq|receiver|registry";
 
@@ -78,11 +78,15 @@ internal static partial class PodNames
     /// <returns>The name without its last word, if Weir 0.10.0 mistook that word for an id; otherwise null.</returns>
     public static string? FindFormerTask(string pod) => FindLastWord(pod) is { } start ? pod[..start] : null;
 
-    /// <summary>Whether an earlier release used <paramref name="name"/> for the group's only pod.</summary>
+    /// <summary>Whether <paramref name="name"/> is a name that an earlier release gave to the service of a long-lived
+    /// pod: the pod's whole name, or that name without the last word that Weir 0.10.0 mistook for an id.</summary>
+    /// <param name="group">From <see cref="GetGroup"/>. For a long-lived pod, it is the pod's name.</param>
     public static bool IsFormerName(string name, string group) =>
         group.StartsWith(name, StringComparison.Ordinal) && (group == name || FindFormerTask(group) == name);
 
-    /// <summary>Whether the name is one that Weir 0.9.0 listed for a single run of the group's task.</summary>
+    /// <summary>Whether <paramref name="name"/> names one run of a task, for which a scheduler such as Airflow or
+    /// Jenkins starts a new pod each time. Weir 0.9.0 listed each run under its own name.</summary>
+    /// <param name="group">The pattern for the names of the task's pods, from <see cref="GetGroup"/>.</param>
     public static bool IsRunOf(string name, string group)
     {
         if (!IsOfTask(group)) return false;

@@ -15,10 +15,10 @@ internal readonly partial record struct ServiceIdentity(string Scope, string Nam
         GetScope(stream),
         ServiceName.FindUnit(stream)?.Value ?? FindWorkload(stream, pod) ?? ServiceName.OfErrors(stream));
 
-    /// <summary>Returns the workload of a pod. It names the service whatever the application label is, as it does in
-    /// findings.</summary>
-    /// <returns>Null unless the lines are those of a pod that <see cref="ServiceName.FindWorkloadOrPod"/> names.
-    /// </returns>
+    /// <summary>Returns the workload of a pod. Weir shows the workload as the service's name even if the stream has an
+    /// application label such as <c>app</c>, so that lines and findings use the same name.</summary>
+    /// <returns>Null if the lines do not come from a pod, or if <see cref="ServiceName.FindWorkloadOrPod"/> finds no
+    /// name for the pod.</returns>
     public static string? FindWorkload(LabelSet stream, string pod) =>
         PodLabels.FindNamespace(stream) is null ? null : ServiceName.FindWorkloadOrPod(stream, pod);
 

@@ -36,9 +36,11 @@ internal static partial class ServiceName
         return Of(stream) == job ? new Label("unit", unit) : null;
     }
 
-    /// <summary>The service that errors are grouped by: a journal's unit, if it has a lasting name. Scopes and
-    /// some instances of templates have a new name each time, and would split one cause into many. So would the tasks
-    /// of a Swarm service. For a pod, see <see cref="FindWorkload"/>.</summary>
+    /// <summary>Returns the service name by which errors are grouped. That is the first of these that applies: the
+    /// systemd unit if it is a service with a stable name, the pod's workload (<see cref="FindWorkload"/>), the Docker
+    /// Swarm service, or <see cref="Of"/>.</summary>
+    /// <remarks>systemd scopes, some instances of template units, and Swarm tasks get a new name each time. Grouping by
+    /// those names would split one cause into many errors.</remarks>
     public static string OfErrors(LabelSet stream)
     {
         var unit = FindUnit(stream)?.Value ?? "";
@@ -60,8 +62,8 @@ internal static partial class ServiceName
     /// <summary>Returns the workload that names a pod's service in place of its container. Many workloads call their
     /// container <c>app</c>, and a sidecar is not a service of its own.</summary>
     /// <param name="metadata">The metadata of a line, which can name the pod.</param>
-    /// <returns>Null unless the container is the only label that names the service, and the pod's name shows a workload
-    /// or is stable. Any other pod name may change with each run.</returns>
+    /// <returns>Null unless Loki would name the service after the label <c>container</c>, and the pod's name shows a
+    /// workload or is stable. Any other pod name may change with each run.</returns>
     public static string? FindWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default) =>
         IsNamedAfterPodContainer(stream) ? FindWorkloadOrPod(stream, PodLabels.GetPod(stream, metadata)) : null;
 

@@ -68,9 +68,10 @@ internal ref struct ErrorFields
         return value is [(byte)'"', ..] ? value[1..RecordReader.FindQuote(value, 1)] : default;
     }
 
-    /// <summary>Finds an error under a key that the application has chosen, or one that has only a code, which is
-    /// all that <c>JSON.stringify</c> keeps of an error of Node.js.</summary>
-    /// <inheritdoc cref="FindString" path="/returns"/>
+    /// <summary>Finds the text of an error under the key <c>err</c> or <c>error</c>, at any depth of a one-line JSON
+    /// record. If the value is an object, returns its <c>message</c>, or else its <c>code</c>, because
+    /// <c>JSON.stringify</c> drops the message of a Node.js error.</summary>
+    /// <returns>The text, with its escapes not yet decoded; empty if there is none.</returns>
     public static ReadOnlySpan<byte> FindNestedError(ReadOnlySpan<byte> text)
     {
         var key = text.IndexOf("\"err\":"u8) >= 0 ? "\"err\":"u8 : "\"error\":"u8;
@@ -83,7 +84,10 @@ internal ref struct ErrorFields
         return message.IsEmpty ? FindString(error, "\"code\":"u8) : message;
     }
 
-    /// <summary>The message of a line that is a Python dictionary, whose quoted text would count as data.</summary>
+    /// <summary>Finds the message in a line that is a printed Python dictionary, such as <c>{'message': 'Payment
+    /// failed'}</c>. The fingerprint would otherwise skip that message, because it treats quoted text as variable
+    /// data.</summary>
+    /// <returns>Empty if the line is not such a dictionary, or has no message.</returns>
     public static ReadOnlySpan<byte> FindDictionaryMessage(ReadOnlySpan<byte> text)
     {
         if (!text.StartsWith("{'"u8)) return default;

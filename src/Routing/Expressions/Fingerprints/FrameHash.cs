@@ -9,8 +9,8 @@ internal static class FrameHash
     /// generated.</summary>
     private const int GeneratedDigitsMin = 4;
 
-    /// <summary>Leaves out the numbers that compilers give to lambdas and nested types: <c>lambda$save$0</c>,
-    /// <c>&lt;Main&gt;b__0_1</c>, <c>serve.func2</c>.</summary>
+    /// <summary>Adds the name of a function or type to the hash, without the numbers that compilers give to lambdas and
+    /// nested types: <c>lambda$save$0</c>, <c>&lt;Main&gt;b__0_1</c>, <c>serve.func2</c>.</summary>
     public static ulong AddName(ulong hash, ReadOnlySpan<byte> name)
     {
         var isCompilerName = name.Contains((byte)'<');

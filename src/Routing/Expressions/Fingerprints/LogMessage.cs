@@ -33,8 +33,8 @@ internal static class LogMessage
         if (isRecord || rest.IsEmpty || StackTraces.IsStart(rest)) return rest;
         if (header.Level is not null) return SkipFields(SkipLevel(rest));
         if (!header.HasTime) return line;
-        // The message starts after syslog's own tag, because a second tag is its subject: "systemd[1]: web.service:
-        // Failed".
+        // Start the message after syslog's "program[pid]: ". A second name with a colon belongs to the message, such as
+        // the unit in "systemd[1]: web.service: Failed".
         var tag = line[..^rest.Length].IndexOf("]: "u8);
         return tag < 0 ? rest : line[(tag + 3)..];
     }

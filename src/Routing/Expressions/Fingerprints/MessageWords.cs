@@ -315,8 +315,10 @@ internal ref struct MessageWords
         return IsHostOrFile(text) && text.IndexOf(" /"u8) < 0 ? text.Length : length;
     }
 
-    /// <returns>The length up to the last word that can end a path with spaces: one with a slash or an extension.
-    /// </returns>
+    /// <summary>Measures the words after the start of a path that may continue it, if the path contains
+    /// spaces.</summary>
+    /// <returns>The length up to the end of the first word with a file extension, or else of the last word with a
+    /// slash; 0 if there is no such word.</returns>
     private static int MeasurePathWords(ReadOnlySpan<byte> after)
     {
         var text = after[..MeasureUntil(after, "(:,\"\n"u8)];

@@ -3,8 +3,9 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Fingerprints;
 
-/// <summary>A stack trace as its runtime would have printed it, restored from the layout of a logger: a box, marked
-/// frames, a printed object, or a field at any depth. Memory is rented only if the entry has one.</summary>
+/// <summary>Rewrites a Python or Node.js stack trace from a logger's own layout into the form that the runtime prints.
+/// The trace can be in a box drawn by Rich, have frames marked by Loguru, or lie in a printed object or in a field at
+/// any depth. Memory is rented only if a trace is found.</summary>
 internal ref struct RestoredTrace
 {
     private const int BytesMax = EntryJoiner.BytesMax;

@@ -3,8 +3,9 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Fingerprints;
 
-/// <summary>The two ends of the chain of exceptions in a stack trace. The outer one often only wraps, and the root
-/// cause is often the same for many callers, so both count.</summary>
+/// <summary>Summarizes a stack trace by the two ends of its chain of exceptions: the outer exception and the root
+/// cause. Both go into the fingerprint, because the outer exception is often only a wrapper, and the root cause is
+/// often the same for many callers.</summary>
 internal ref struct StackSummary
 {
     /// <summary>The most characters of an exception's line in a title, which leaves room for the source
@@ -86,8 +87,10 @@ internal ref struct StackSummary
         return summary;
     }
 
-    /// <summary>The line of an entry that names its outer exception, without colours and a prefix.</summary>
-    /// <returns>Empty if there is none, or if the entry is one line.</returns>
+    /// <summary>Returns the line of an entry that names its outer exception, without colours and without a
+    /// <see cref="LinePrefix"/>. If there is no such line, returns the exception of the last
+    /// <see cref="TraceRole.Detail"/> line.</summary>
+    /// <returns>Empty if the entry has neither, or is only one line.</returns>
     public static string FindException(ReadOnlySpan<byte> entry)
     {
         if (!entry.Contains((byte)'\n')) return "";

@@ -49,8 +49,10 @@ internal ref struct ThrownException
         if (isOwn) _own.Add(hash, isAbove);
     }
 
-    /// <param name="usesOwnFrames">Some exception of the chain has frames outside libraries. Otherwise the frames are
-    /// the same for many causes, so the message counts too.</param>
+    /// <summary>Adds the exception's type and top frames to the hash.</summary>
+    /// <param name="usesOwnFrames">True if some exception of the chain has frames outside libraries; then only such
+    /// frames are hashed. If false, the library frames are hashed. Those are the same for many causes, so the
+    /// exception's message is hashed too.</param>
     public readonly ulong Hash(ulong hash, bool usesOwnFrames, ref Wording wording)
     {
         hash = FrameHash.AddName(hash, Type);

@@ -2,8 +2,8 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Fingerprints;
 
-/// <summary>An entry as its program wrote it: without the envelope of <c>stage.pack</c>, a byte order mark, colours
-/// and the prefixes of its lines. Memory is rented only if it has any.</summary>
+/// <summary>An entry as its program wrote it: without the envelope of <c>stage.pack</c>, a byte order mark, colours and
+/// the prefixes of its lines. Memory is rented only if there is something to remove.</summary>
 internal readonly ref struct UnwrappedEntry
 {
     private readonly PlainText _unpacked;

@@ -139,8 +139,10 @@ internal struct Wording
         return false;
     }
 
-    /// <param name="revision">The fingerprint's revision at the time when the user chose the id. In earlier revisions,
-    /// a merged row included all causes.</param>
+    /// <summary>Whether the id of a silence covers this kind of error.</summary>
+    /// <param name="revision">The <see cref="ErrorFingerprint.Revision"/> at the time when the user chose the id.
+    /// Before <see cref="CauseRevision"/>, the id of a merged group of kinds ignored the system's error text, such as
+    /// "permission denied". An id from that time still matches whatever that text is.</param>
     public readonly bool HasId(string service, string id, long revision) => ErrorKindId.TryParse(id, out var parsed)
         && (HasId(service, parsed) || (revision < CauseRevision && WithoutCause.HasId(service, parsed)));
 

@@ -2,9 +2,10 @@ using System.Buffers;
 
 namespace Weir.Routing.Expressions.Grouping;
 
-/// <summary>Makes the template of one line: text, JSON or logfmt. Allocates nothing; not thread-safe.</summary>
-/// <remarks>A structured line is identified by its level, its message and its HTTP request, or by all fields if it
-/// has neither a message nor a request with a status.</remarks>
+/// <summary>Turns one line of text, JSON or logfmt into a <see cref="Template"/>: the line with wildcards in place of
+/// its variable parts. Allocates nothing; not thread-safe.</summary>
+/// <remarks>A structured line is identified by its level, its message and its HTTP request, or by all fields if it has
+/// neither a message nor a request with a status.</remarks>
 internal sealed class LineMasker
 {
     private const int NoMessage = int.MaxValue;

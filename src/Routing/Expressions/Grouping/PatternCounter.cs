@@ -17,8 +17,9 @@ internal sealed class PatternCounter(long from = 0, long step = 1, int buckets =
 
     public PatternTable Table { get; } = new();
 
-    /// <summary>Counts a line. Lines that continue a stack trace count as "other", because they mean nothing by
-    /// themselves, and dropping one would cut the trace.</summary>
+    /// <summary>Counts a line in its pattern. A line that continues a stack trace is counted in
+    /// <see cref="PatternTable.Other"/> instead. Such a line means nothing by itself, and a user who dropped its
+    /// pattern would lose parts of traces.</summary>
     public void Add(LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> line)
     {
         if (!_pieces.Add(stream, level, line)) AddLine(stream, timestamp, level, line);
@@ -29,7 +30,7 @@ internal sealed class PatternCounter(long from = 0, long step = 1, int buckets =
         }
     }
 
-    /// <summary>Counts a line in its pattern, whatever entry it belongs to.</summary>
+    /// <summary>Counts a line in its own pattern, even if it continues a stack trace.</summary>
     public void AddLine(LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> line)
     {
         var pattern = Table.Add(_masker.Mask(line));

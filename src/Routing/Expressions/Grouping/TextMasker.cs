@@ -37,7 +37,7 @@ internal sealed class TextMasker(TemplateWriter template)
     [Flags]
     private enum Traits : byte { None = 0, Hex = 1, Letter = 2, Digit = 4, Dot = 8, Joiner = 16, Path = 32, Wide = 64 }
 
-    /// <summary>The number of keywords in the current line, not counting levels.</summary>
+    /// <summary>The number of keywords in the current line, not counting levels and HTTP statuses.</summary>
     public int Words { get; set; }
 
     public void Add(ReadOnlySpan<byte> text, Keywords keywords)
@@ -55,8 +55,9 @@ internal sealed class TextMasker(TemplateWriter template)
 
     /// <summary>Adds a URL path. Each segment is a keyword, and every id becomes
     /// <see cref="Template.AnySegment"/>.</summary>
-    /// <remarks>An id or a query string makes a different pattern. Otherwise <c>/health</c> would end in a wildcard,
-    /// and its stage would also drop <c>/healthcare</c>.</remarks>
+    /// <remarks>A path with an id or a query string gets a different pattern from the plain path. Otherwise the pattern
+    /// for <c>/health</c> would end in a wildcard, and a drop stage made from that pattern would also drop
+    /// <c>/healthcare</c>.</remarks>
     public void AddPath(ReadOnlySpan<byte> path)
     {
         while (path is [(byte)'/', ..] or [(byte)'\\', (byte)'/', ..])
@@ -97,7 +98,8 @@ internal sealed class TextMasker(TemplateWriter template)
         {
             case '\n' when Words > 0 && keywords != Keywords.None:
             case '\\' when Words > 1 && text[at..] is [_, (byte)'n', (byte)' ' or (byte)'\\', ..]:
-                // the line's first text identifies the pattern, so the rest, such as a stack trace, is one wildcard
+                // The text before the line break identifies the pattern, so the rest, such as a stack trace, becomes
+                // one wildcard.
                 template.AddWildcard(Template.AnyText);
                 return text.Length;
             case '\\' when CountEscapedLetters(text[at..]) is > 0 and var length && keywords != Keywords.None:

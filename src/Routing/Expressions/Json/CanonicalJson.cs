@@ -4,8 +4,8 @@ using System.Globalization;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>An object or array as Promtail writes it after decoding it, so that later stages see the same text: without
-/// white space, and with Go's escapes and numbers. Its memory is rented.</summary>
+/// <summary>Rewrites a JSON object or array as Promtail does when it extracts one, so that later stages see the same
+/// text as in Promtail: without white space, and with Go's escapes and numbers. Its memory is rented.</summary>
 internal readonly ref struct CanonicalJson
 {
     private readonly byte[] _rented;

@@ -101,7 +101,8 @@ internal static class JsonLiteral
         return Expand(text[..mark], exponent, to);
     }
 
-    /// <summary>Prints a finite number as Go's encoder of JSON: with an exponent below 1e-6 and from 1e21 up.</summary>
+    /// <summary>Prints a finite number as Go's JSON encoder does. A number other than 0 gets an exponent if its
+    /// absolute value is below 1e-6, or is 1e21 or more.</summary>
     public static string FormatEncoded(double value)
     {
         if (value != 0 && Math.Abs(value) is < 1e-6 or >= 1e21)

@@ -63,8 +63,8 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return true;
     }
 
-    /// <summary>Reads the next element of an array. Afterwards, <see cref="EndsArray"/> checks that it is
-    /// well-formed.</summary>
+    /// <summary>Reads the next element of an array. After this method has returned false, call <see cref="EndsArray"/>
+    /// to check that the array is well-formed.</summary>
     /// <param name="isFirst">True if no element has been read yet.</param>
     /// <returns>False if there are no more elements, or the text is malformed.</returns>
     public bool TryElement(bool isFirst, out JsonToken element)

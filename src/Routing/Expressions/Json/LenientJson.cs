@@ -30,7 +30,8 @@ internal ref struct LenientJson(ReadOnlySpan<byte> json)
     /// <summary>Reading has stopped at the closing brace or bracket.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>The text of a value. As in Loki, a string with an invalid escape is empty, and so is null.</summary>
+    /// <summary>Decodes a JSON value to its text. As in Loki, the text is empty for JSON's <c>null</c> and for a string
+    /// with an invalid escape.</summary>
     /// <param name="to">At least as long as the value.</param>
     /// <returns>Bytes written.</returns>
     public static int Decode(ReadOnlySpan<byte> value, Span<byte> to)

@@ -6,11 +6,11 @@ namespace Weir.Routing.Expressions.LogQl.Hints;
 
 /// <summary>Gives the results of <see cref="LogPipeline"/>, but extracts only the fields that the query and its caller
 /// use. Loki calls this parser hints.</summary>
-/// <remarks>The leading filters, <c>json</c>, <c>logfmt</c>, <c>unwrap</c>, <c>keep</c> and <c>drop</c> run on
-/// <see cref="LabelSlots"/> and allocate nothing. <see cref="LogPipeline"/> continues with the other stages. It runs
-/// all stages again for a line that passes when all labels are wanted, and for a line that is
-/// <see cref="StepOutcome.Undecided"/>. Not thread-safe. The results for a line are valid until the next
-/// line.</remarks>
+/// <remarks>The stages at the start of the query run on <see cref="LabelSlots"/> and allocate nothing, as long as they
+/// are filters, <c>json</c>, <c>logfmt</c>, <c>unwrap</c>, <c>keep</c> or <c>drop</c>. <see cref="LogPipeline"/>
+/// continues from the first other stage. In two cases it runs all stages again from the start: for a line that is
+/// <see cref="StepOutcome.Undecided"/>, and for a line that passes if the caller or a template needs all labels. Not
+/// thread-safe. The results for a line are valid until the next line.</remarks>
 internal sealed class HintedPipeline
 {
     private readonly LogPipeline _general;
@@ -80,9 +80,10 @@ internal sealed class HintedPipeline
         return _general.RunFrom(_steps.Length, line);
     }
 
-    /// <summary>Writes a text that two lines share only if they have the same wanted labels. Allocates nothing.
-    /// </summary>
-    /// <returns>The length of the text; 0 if it does not fit, or the labels have already been decoded.</returns>
+    /// <summary>Writes a key for the wanted labels of the current line. Two lines get the same key only if those labels
+    /// have the same values. Allocates nothing.</summary>
+    /// <returns>The length of the key. 0 if the key does not fit, or if <see cref="LogPipeline"/> has evaluated the
+    /// line; use <see cref="Labels"/> then.</returns>
     public int WriteIdentity(Span<char> target)
     {
         if (!_isInSlots) return 0;

@@ -52,7 +52,10 @@ internal sealed class LabelSlots
     /// <summary>Whether the stream or the metadata has the label, even if a stage has removed it.</summary>
     public bool IsGiven(int slot) => _values[slot].IsGiven;
 
-    /// <returns>The slot that a parser writes a field of this name to.</returns>
+    /// <summary>Returns the slot to which a parser writes a field that has the same name as this slot's label. If the
+    /// stream or the metadata already has that label, the field is renamed to <c>NAME_extracted</c>, as in
+    /// Loki.</summary>
+    /// <returns>-1 if the resulting name has no slot.</returns>
     public int GetTarget(int slot) => slot >= 0 && _values[slot].IsGiven ? _extractedSlots[slot] : slot;
 
     /// <returns>Null if the line has no such label.</returns>
@@ -116,7 +119,10 @@ internal sealed class LabelSlots
         yield return name;
     }
 
-    /// <returns>The slot that metadata of this name is written to.</returns>
+    /// <summary>Returns the slot for metadata that has the same name as this slot's label, and marks it as given
+    /// (<see cref="IsGiven"/>). If the stream has that label, the metadata is renamed to
+    /// <c>NAME_extracted</c>.</summary>
+    /// <returns>-1 if the resulting name has no slot.</returns>
     private int GiveMetadata(int slot)
     {
         if (slot >= 0 && _values[slot].IsOfStream) slot = _extractedSlots[slot];

@@ -27,7 +27,8 @@ internal static class UsedLabels
             case LabelFormatStage formats:
                 return formats.Labels.All(format => TryAdd(format.Parts, format.Template, names));
             default:
-                // These stages add no labels to the list. Even keep and drop test only the label that they may remove.
+                // These stages add no labels to the list. A matcher in keep or drop does read a label, but only to
+                // decide whether to remove that same label, so the result matters only if the label is used elsewhere.
                 return stage is LineFilterStage or JsonLineStage or LogfmtLineStage or UnpackStage
                     or DecolorizeLineStage or RegexpCaptureStage or PatternCaptureStage or LabelListStage;
         }
