@@ -22,8 +22,9 @@ public static class FileSelection
         IReadOnlyDictionary<string, string> attributes) =>
         FindOwn(files, names) ?? FindShared(files, attributes, attributes);
 
-    /// <summary>Finds the file by the host's whole name, and then by the name up to the first dot. The same holds for
-    /// <see cref="HostAttribute"/>.</summary>
+    /// <summary>Finds a managed host's file. A file that names the full host name, <c>web1.example.com.alloy</c>, wins
+    /// over one that names only the part before the first dot, <c>web1.alloy</c>. The same order applies to files that
+    /// select by <see cref="HostAttribute"/>.</summary>
     /// <returns>Null if no file matches the host.</returns>
     internal static string? FindForHost(
         IReadOnlyCollection<string> files, string id, string host, IReadOnlyDictionary<string, string> attributes) =>

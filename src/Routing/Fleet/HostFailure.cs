@@ -14,13 +14,15 @@ internal static class HostFailure
         if (managed.Fault is null) return ComponentFaults.Unclassified.Create().With("cause", managed.Failure);
         var fault = FaultMessages.Read(managed.Fault);
         if (fault.Kind != RolloutFaults.Undeliverable || fault["lane"].Length == 0) return fault;
-        // The id of a lane depends on the name of its endpoint, which only writers know.
+        // Fill in the id of the lane, which the remedy names. The host cannot do that, because the id depends on the
+        // name of the endpoint, which only writers know.
         var lanes = host.State.Lanes
             .Where(lane => lane.Destination == fault.Subject && lane.Tenant == fault["tenant"]
                 && fault["endpoints"].Split(' ').Contains(lane.SpooledAs.Length > 0 ? lane.SpooledAs : lane.Endpoint))
             .Select(lane => LanePauses.IdOf(
                 lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant));
-        // Report only the first lane, because moving one lane moves the lines for all endpoints that share them.
+        // Name only the first lane. The remedy is `weir lanes move`, and moving one lane moves its lines for all
+        // endpoints that share these lines.
         return fault.With("lane", lanes.FirstOrDefault());
     }
 }

@@ -20,12 +20,13 @@ internal sealed class ManagedRollout(
     /// rollout. Large fleets lose hosts daily.</summary>
     private const int PassedPerLost = 100;
 
-    /// <summary>How long a host waits for a sample line to check the revision with. Quiet hosts delay every wave, so
-    /// they get the shorter time.</summary>
+    /// <summary>How long a host waits for a sample line to check the revision with, in milliseconds. The longer wait is
+    /// for hosts that have log lines, and during a running rollout only for canaries. Hosts without lines would use up
+    /// their wait in every wave, and so delay the rollout.</summary>
     private const int QuietWaitMs = 8_000, BurstWaitMs = 20_000;
 
-    /// <summary>The most canary ids, and the longest failure reason, in a <see cref="RolloutRecord"/>. Every writer
-    /// stores the record, and the reason comes from a host.</summary>
+    /// <summary>The most canary ids, and the longest failure reason, in a <see cref="RolloutRecord"/>. The record must
+    /// stay small, because every writer stores it, and the reason is text that a host has sent.</summary>
     private const int StoredCanariesMax = 100, ReasonLengthMax = 1000;
 
     private readonly Dictionary<string, DateTimeOffset> _admittedAt = [];

@@ -11,9 +11,11 @@ namespace Weir.Routing.Fleet;
 /// <param name="ConsentMs">The <see cref="RunRevision.ConsentMs"/> to use when the file is ordered again.</param>
 internal sealed record RevisionRefusal(Fault Fault, long Rollout, long ConsentMs);
 
-/// <summary>Remembers the files that a host has run or declined, and decides which orders need consent. Files are
-/// identified by their text, because a rollback or another revision can contain the same file. Not
-/// thread-safe.</summary>
+/// <summary>Remembers the configuration files that a managed host has run or declined, and decides which orders to run
+/// a file need consent. If an order needs consent, the host first checks the file on samples of its own lines, and may
+/// decline it until an operator confirms it with <c>--yes</c>.</summary>
+/// <remarks>Files are identified by their text, because a rollback or another revision can contain the same file. Not
+/// thread-safe.</remarks>
 /// <seealso href="docs/formats/revisions.md"/>
 internal sealed class RevisionConsent
 {
@@ -49,14 +51,17 @@ internal sealed class RevisionConsent
     /// <returns>Null unless the host has declined the order's file, and has not run it since.</returns>
     public RevisionRefusal? FindRefusal(RunRevision order) => _files.GetValueOrDefault(Revision.Hash(order.Text));
 
-    /// <summary>Whether the order comes from an apply that began after the refusal.</summary>
-    /// <remarks>A writer running Weir 0.4.0 sends a rollback exactly as it sends <c>--trial 0s</c>, so neither counts
-    /// as a new apply.</remarks>
+    /// <summary>Whether the order comes from a <c>weir config apply</c> that began after the host declined the file. A
+    /// rollback does not count.</summary>
+    /// <remarks>A writer running Weir 0.4.0 sends a rollback exactly as it sends an apply with <c>--trial 0s</c>. From
+    /// such a writer, neither counts as a new apply.</remarks>
     public static bool IsNewApply(RunRevision order, RevisionRefusal refusal) =>
         order.Rollout > refusal.Rollout && (order.HasIsRollback ? !order.IsRollback : order.TrialMs > 0);
 
     /// <param name="running">The last rollout whose trial the host has passed.</param>
-    /// <returns>How long the host may sample before it declines the order's file; 0 if it needs no consent.</returns>
+    /// <returns>How long the host may sample its own lines to decide whether to decline the order's file, in
+    /// milliseconds. 0 if the host must not decline the file, for example because an operator has confirmed
+    /// it.</returns>
     public long GetConsentMs(RunRevision order, long running)
     {
         if (!_files.TryGetValue(Revision.Hash(order.Text), out var refusal))

@@ -35,8 +35,9 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     /// <summary>How long the end of a trial waits for the responses to its last lines.</summary>
     private static readonly TimeSpan ResponseMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>The destinations and tenants that failed revisions introduced. Their remaining lanes must not count as
-    /// existing ones, or a later revision with the same mistake would pass.</summary>
+    /// <summary>The destinations and tenants that failed revisions introduced. A trial blames a revision only for stuck
+    /// lanes that are new, so the lanes that a failed revision left behind must still count as new. Otherwise a later
+    /// revision with the same mistake would pass.</summary>
     private readonly HashSet<(string Destination, string Tenant)> _blamedRoutes = [];
 
     private volatile Rejection? _rejection;
@@ -44,8 +45,9 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
 
     public HostTraffic ReadTraffic() => read().Traffic;
 
-    /// <summary>Lists the destinations and tenants that failed revisions introduced and that still have a backlog, so
-    /// their lanes survive a restart.</summary>
+    /// <summary>Lists the destinations and tenants that failed revisions introduced and that still have a backlog.
+    /// Their lanes survive a restart, so the caller stores this list, and passes it to <see cref="RestoreLeftovers"/>
+    /// at the next start.</summary>
     public List<(string Destination, string Tenant)> ListLeftovers() =>
         [.. read().Lanes.Where(lane => lane.BacklogFragments > 0).Select(GetRoute).Intersect(_blamedRoutes)];
 

@@ -16,7 +16,8 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
     /// <summary>A node that has not polled for this long does not prevent a version from being proven.</summary>
     private static readonly TimeSpan GoneAfter = TimeSpan.FromHours(1);
 
-    /// <summary>A node that has not polled for this long is forgotten, unless it disappeared while on trial.</summary>
+    /// <summary>A node that has not polled for this long is forgotten, but only if it had run its version for the whole
+    /// settling time. A node that disappeared earlier may have crashed because of that version.</summary>
     private static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
 
     private readonly Dictionary<string, FleetFile> _files = state.Files.ToDictionary(file => file.Name);

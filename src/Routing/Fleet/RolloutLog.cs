@@ -10,7 +10,7 @@ internal sealed class RolloutLog
     private readonly Lock _gate = new();
     private readonly Decisions _decisions;
     private readonly TimeProvider _time;
-    // the decision subjects that belong to rollouts; most others are about hosts
+    // the keys under which the cluster's decisions about rollouts are stored; most other decisions are about hosts
     private readonly HashSet<string> _subjects = [];
     private volatile List<RolloutRecord> _all = [];
 

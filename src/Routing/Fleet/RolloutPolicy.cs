@@ -31,7 +31,7 @@ internal static class RolloutPolicy
         };
     }
 
-    /// <param name="selector">A name, an id, or attributes as in the name of a file.</param>
+    /// <param name="selector">A host's name, its id, or a list of attributes such as <c>role=web,env=live</c>.</param>
     public static bool Selects(string selector, Member host) => IsAttributeList(selector)
         ? selector.Split(',').All(pair => FileSelection.IsMet(pair, host.State.Managed.Attributes))
         : selector == host.State.Name || selector == host.Id;

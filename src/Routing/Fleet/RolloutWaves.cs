@@ -25,7 +25,9 @@ internal sealed record RolloutHost(Member Member, string File, HostPhase Phase, 
 
 /// <summary>Decides which of the hosts that share one file get the revision next.</summary>
 /// <param name="hosts">The hosts, ordered with the best canary first.</param>
-/// <param name="isSupervised">The operator chose the canaries or will inspect them, so only one is added.</param>
+/// <param name="isSupervised">Whether the operator chose the canaries or will inspect them. If so, the search for a
+/// canary with log lines ends as soon as one automatically chosen host has passed, instead of after
+/// <see cref="QuietCanariesMax"/>.</param>
 internal sealed class RolloutWaves(IReadOnlyList<RolloutHost> hosts, bool isSupervised)
 {
     /// <summary>The factor by which each wave grows. With 5, a fleet of 5,000 hosts takes seven waves.</summary>

@@ -21,8 +21,9 @@ internal static class LineFields
     public static bool TryReadJson(ReadOnlySpan<byte> line, Action<string, string> found) =>
         TryWalkJson(line, (path, value) => found(NameOf(path.Aggregate(JoinKeys)), value));
 
-    /// <inheritdoc cref="TryReadJson"/>
-    /// <param name="found">Gets the keys that lead to each value, in a list that is reused.</param>
+    /// <summary>Reports the scalar values of a JSON object at any depth, each with the keys that lead to it.</summary>
+    /// <param name="found">Called with the keys and the value. The list of keys is reused for the next call.</param>
+    /// <returns>False if the line is not a valid JSON object. The fields before the error are still reported.</returns>
     public static bool TryWalkJson(ReadOnlySpan<byte> line, Action<List<string>, string> found)
     {
         var json = TrimJson(line);
@@ -34,8 +35,9 @@ internal static class LineFields
     /// <summary>Whether a JSON value can become a label. Arrays, objects and null cannot.</summary>
     public static bool IsScalar(ReadOnlySpan<byte> value) => value[0] is not ((byte)'{' or (byte)'[' or (byte)'n');
 
+    /// <summary>Undoes <c>stage.pack</c>: reports the labels that were packed into a JSON line.</summary>
     /// <param name="packed">The original line; null if the object was not written by <c>stage.pack</c>.</param>
-    /// <returns>False if the line is not a valid JSON object.</returns>
+    /// <returns>False if the line is neither empty nor a valid JSON object.</returns>
     public static bool TryUnpack(ReadOnlySpan<byte> line, Action<string, string> found, out string? packed)
     {
         packed = null;
@@ -87,7 +89,8 @@ internal static class LineFields
         return name.Length > 0 && char.IsAsciiDigit(name[0]) ? $"_{name}" : name.ToString();
     }
 
-    /// <param name="value">From <see cref="LenientJson"/>.</param>
+    /// <summary>Decodes a JSON value to text: a string loses its quotes and escapes, and null becomes "".</summary>
+    /// <param name="value">The raw value, as <see cref="LenientJson"/> found it in the line.</param>
     public static string TextOf(ReadOnlySpan<byte> value)
     {
         var text = new byte[value.Length];
@@ -116,8 +119,8 @@ internal static class LineFields
         while (members.Read() && !members.IsUnreadable)
         {
             path.Add(DecodeKey(members));
-            // Continue after a malformed nested object. Loki's rules skip the objects that they do not need, so an
-            // error in one must not hide later fields.
+            // Continue after a malformed nested object. Loki's JSON parser skips the nested objects that a query does
+            // not need, so an error in such an object must not hide later fields.
             if (members.Value[0] == '{' && path.Count < JsonDepthMax) isWhole &= TryWalk(members.Value, path, found);
             else if (IsScalar(members.Value)) found(path, TextOf(members.Value));
             path.RemoveAt(path.Count - 1);

@@ -28,7 +28,8 @@ public sealed class LineFilter
 
     internal PatternFilter[] PatternFilters { get; init; } = [];
 
-    /// <summary>Text that every matching line contains; empty if there is no such text.</summary>
+    /// <summary>Text that every matching line contains. It is empty unless the filter is <c>|=</c> with a single
+    /// text.</summary>
     internal ReadOnlySpan<byte> Required =>
         !IsNegated && _texts.Length == 1 && _patterns.Length + Addresses.Length == 0 ? _texts[0] : [];
 

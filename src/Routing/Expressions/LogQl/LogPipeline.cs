@@ -32,7 +32,7 @@ public sealed class LogPipeline(LogQuery query)
     /// <summary>The timestamp of the next line, in nanoseconds since the epoch. Templates can read it.</summary>
     internal long Timestamp { get; set; }
 
-    /// <summary>The line after the stages.</summary>
+    /// <summary>Returns the line as the stages have rewritten it, or <paramref name="line"/> if no stage has.</summary>
     public ReadOnlySpan<byte> LineOf(ReadOnlySpan<byte> line) => _formatted is null ? line : _formatted;
 
     /// <param name="metadata">Structured metadata, visible to label filters.</param>

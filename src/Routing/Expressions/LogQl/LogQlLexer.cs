@@ -6,12 +6,14 @@ namespace Weir.Routing.Expressions.LogQl;
 
 internal enum LogQlTokenKind : byte { End, Name, Text, Number, Quantity, Sign }
 
-/// <param name="Text">A name, a sign, a string's value, or a number as written.</param>
+/// <param name="Text">A name, an operator or punctuation mark (a "sign"), the decoded value of a string, or a number as
+/// it is written.</param>
 internal readonly record struct LogQlToken(LogQlTokenKind Kind, string Text, int Position)
 {
     public bool Is(string sign) => Kind == LogQlTokenKind.Sign && Text == sign;
 
-    /// <summary>A name in lower case, or a sign; otherwise empty. Keywords ignore case, label names do not.</summary>
+    /// <summary>The text to compare with keywords and operators: a name in lower case, or an operator or punctuation
+    /// mark. Empty for other tokens. Keywords ignore case, label names do not.</summary>
     public string Keyword => Kind is LogQlTokenKind.Name or LogQlTokenKind.Sign ? Text.ToLowerInvariant() : "";
 
     public bool IsComparison => Keyword is "=" or "==" or "!=" or "=~" or "!~" or ">" or ">=" or "<" or "<=";
@@ -140,7 +142,8 @@ internal static class LogQlLexer
         }
     }
 
-    /// <summary>A run of hexadecimal and octal escapes. They are bytes of UTF-8 as in Go, or else Latin-1.</summary>
+    /// <summary>Reads consecutive hexadecimal and octal escapes, such as <c>\xc3\xa9</c>. Each escape is one byte, as
+    /// in Go. The bytes are decoded as UTF-8, or as Latin-1 if they are not valid UTF-8.</summary>
     private static string ScanBytes(string query, ref int at)
     {
         var run = new List<byte>();

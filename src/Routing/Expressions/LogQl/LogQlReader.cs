@@ -46,7 +46,7 @@ public abstract class LogQlReader
         return token;
     }
 
-    /// <param name="keyword">A keyword in lower case, or a sign.</param>
+    /// <param name="keyword">A keyword in lower case, an operator or a punctuation mark.</param>
     private protected bool TryTake(string keyword)
     {
         if (Current.Keyword != keyword) return false;

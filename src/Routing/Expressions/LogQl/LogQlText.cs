@@ -3,7 +3,7 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>Writes a query on one line, with the usual blanks and without its comments.</summary>
+/// <summary>Formats a LogQL query on one line, with uniform spacing and without its comments.</summary>
 internal static class LogQlText
 {
     /// <exception cref="LogQlException">The query is invalid or not supported.</exception>

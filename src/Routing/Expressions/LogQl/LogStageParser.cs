@@ -261,7 +261,8 @@ public abstract class LogStageParser : LogQlReader
             left = new BothFilter(left, ParseCondition());
         }
 
-        // In Loki's grammar, a comma or a space joins everything that follows: a, b or c is a and (b or c).
+        // In Loki's grammar, a comma or a space between conditions means "and", but with a lower precedence than "or":
+        // "a, b or c" means "a and (b or c)".
         if (!TryTake(",") && !Current.Is("(") && !(Current.Kind == LogQlTokenKind.Name && Next.IsComparison))
             return left;
         CountOperator();

@@ -21,7 +21,8 @@ public sealed record LogQuery(StreamSelector Selector, IReadOnlyList<LogStage> S
     internal IEnumerable<LineFilter> LeadingFilters =>
         Stages.TakeWhile(stage => stage is LineFilterStage).Select(stage => ((LineFilterStage)stage).Filter);
 
-    /// <summary>Whether any stage depends on the line's text, and not only on its labels and metadata.</summary>
+    /// <summary>Whether the query may need the text of a line. False if it only filters, drops or keeps labels and
+    /// metadata.</summary>
     internal bool ReadsLines => !Stages.All(stage => stage is LabelFilterStage or LabelListStage);
 }
 
@@ -44,8 +45,8 @@ public sealed record RangeQuery(string Function, LogQuery Lines, TimeSpan Range,
 
 /// <summary><c>sum by (app) (rate(…))</c></summary>
 /// <param name="Function">sum, avg, min, max, count, stddev, stdvar, topk, bottomk, sort or sort_desc.</param>
-/// <param name="By">The labels of <c>by</c>, or of <c>without</c> if <paramref name="IsWithout"/> is set. Null if all
-/// series are merged into one.</param>
+/// <param name="By">The labels of <c>by</c>, or of <c>without</c> if <paramref name="IsWithout"/> is set. Null if the
+/// query has neither clause, so that all series form one group.</param>
 /// <param name="Count">The k of topk and bottomk.</param>
 public sealed record AggregateQuery(
     string Function, LogQlQuery Inner, IReadOnlyList<string>? By, bool IsWithout, int Count) : LogQlQuery;

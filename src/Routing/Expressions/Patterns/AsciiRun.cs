@@ -2,7 +2,8 @@ using System.Buffers;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>The ASCII characters that keep a matcher in a loop such as <c>.*</c>, for a vectorised scan.</summary>
+/// <summary>The set of ASCII characters that a repetition such as <c>.*</c> consumes. A matcher uses it to skip a run
+/// of these characters with one vectorised scan.</summary>
 internal sealed class AsciiRun(Func<int, bool> contains)
 {
     private readonly SearchValues<byte> _members =

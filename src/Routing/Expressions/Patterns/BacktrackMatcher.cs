@@ -130,9 +130,11 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         return run;
     }
 
-    /// <returns>The characters that a loop over one set consumes without trying its exit: all of them for a greedy
-    /// loop, and for a lazy loop only those that the exit rejects. Null if the instruction is not such a
-    /// loop.</returns>
+    /// <summary>Recognises a loop that repeats a single character set, such as <c>\d*</c> or <c>.*?</c>.</summary>
+    /// <returns>The ASCII characters that the loop can consume without first trying the rest of the pattern. For a
+    /// greedy loop, that is the whole set. For a lazy loop, it is the characters of the set with which the rest of the
+    /// pattern cannot begin. Null if the instruction is not such a loop, or if a lazy loop is not followed by an
+    /// instruction that consumes a character.</returns>
     private static AsciiRun? FindLoop(PatternProgram program, int index)
     {
         var (operation, first, second) = program.Instructions[index];

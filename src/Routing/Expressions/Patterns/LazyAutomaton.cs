@@ -11,12 +11,13 @@ namespace Weir.Routing.Expressions.Patterns;
 /// not on states. Not thread-safe.</remarks>
 internal sealed class LazyAutomaton
 {
-    /// <summary>The most table cells and cached instructions that are kept, at 4 bytes each. Beyond this, the automaton
-    /// is reset.</summary>
+    /// <summary>The cache limit for most patterns, counted in table cells and cached instructions of 4 bytes each. An
+    /// automaton that exceeds its limit is reset. Large patterns get a higher limit, up to
+    /// <see cref="CellsOfListsMax"/>.</summary>
     public const int CellsMax = 256 * 1024;
 
-    /// <summary>The cache limit that replaces <see cref="CellsMax"/> for the largest patterns, 16 MiB. A long list of
-    /// names needs a state for each character.</summary>
+    /// <summary>The highest cache limit, 16 MiB. The limit grows with the size of the pattern, because a long list of
+    /// names, <c>a|b|…</c>, needs a state for each character.</summary>
     private const int CellsOfListsMax = 4 * 1024 * 1024;
 
     private const int Dead = 0;

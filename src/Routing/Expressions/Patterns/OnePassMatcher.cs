@@ -141,8 +141,9 @@ internal sealed class OnePassMatcher
         return true;
     }
 
-    /// <summary>Whether a transition needs no action and no recorded match. That includes a match that ends here when a
-    /// better match is certain to end at the next position.</summary>
+    /// <summary>Whether the matcher can take a transition without doing anything else: it has no action, and no match
+    /// must be recorded first. A match that ends before the character need not be recorded if a better match is certain
+    /// to end right after the character.</summary>
     private bool IsPlain(int cell) => _actions[cell] == 0
         && ((_matches[cell / _classCount] & (NoMatch | AtTextEnd)) != 0
             || (_matches[_next[cell] - 1] & (NoMatch | Assertions)) == 0);

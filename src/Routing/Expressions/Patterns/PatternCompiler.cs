@@ -120,9 +120,8 @@ internal sealed class PatternCompiler
         return next;
     }
 
-    /// <summary>
-    /// Emits x* or x+; where x may be empty, x* is (x+)? as in Go, so that priorities come out right.
-    /// </summary>
+    /// <summary>Emits the loop for <c>x*</c> or <c>x+</c>. If x can match the empty text, <c>x*</c> is compiled as
+    /// <c>(x+)?</c>, as in Go, so that the alternatives are tried in the right order.</summary>
     private int EmitUnbounded(PatternNode.Repeat repeat, int next)
     {
         var loop = Add(PatternOperation.Split, 0, 0);

@@ -3,7 +3,8 @@ namespace Weir.Routing.Expressions.Patterns;
 /// <summary>The kinds of zero-width assertions.</summary>
 internal enum Look : byte { TextStart, TextEnd, LineStart, LineEnd, WordBoundary, NoWordBoundary }
 
-/// <summary>A pattern as parsed, its flags already resolved into sets and greediness.</summary>
+/// <summary>A node in the syntax tree of a regular expression. Flags such as <c>(?i)</c> are not stored, because the
+/// parser has already applied them to the nodes.</summary>
 internal abstract record PatternNode
 {
     /// <summary>Matches the empty text everywhere.</summary>

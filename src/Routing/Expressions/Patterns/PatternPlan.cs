@@ -30,7 +30,8 @@ internal sealed class PatternPlan
     /// <summary>Whether a match can begin only at the start of the text.</summary>
     public bool IsAnchored { get; }
 
-    /// <summary>UTF-8 text that every match contains; empty if there is no such text.</summary>
+    /// <summary>The longest run of literal characters outside repeats and alternations, as UTF-8. Every match contains
+    /// it. Empty if the pattern has no such run.</summary>
     public byte[] Required { get; }
 
     /// <summary><see cref="Required"/>, if every match begins with it; otherwise empty.</summary>

@@ -44,8 +44,9 @@ internal sealed class RuneAlphabet
     private readonly ulong[] _asciiMembers;
     private readonly int _wordsPerSet;
 
-    /// <param name="sets">The sets of the pattern's instructions, by index.</param>
-    /// <param name="forAssertions">Newlines and word characters are told apart too.</param>
+    /// <param name="sets">The character sets of the pattern's instructions, by index.</param>
+    /// <param name="forAssertions">Whether the classes must also separate newlines and word characters from other code
+    /// points, as assertions such as <c>^</c> and <c>\b</c> require.</param>
     public RuneAlphabet(IReadOnlyList<RuneRanges> sets, bool forAssertions)
     {
         var all = new List<RuneRanges>(sets);

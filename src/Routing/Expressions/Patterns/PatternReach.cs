@@ -63,8 +63,10 @@ internal static class PatternReach
         }
     }
 
-    /// <param name="At">The instruction.</param>
-    /// <param name="IsAtStart">Nothing has been read.</param>
-    /// <param name="IsAtEnd">Nothing more may be read.</param>
+    /// <summary>A state in the search for a path through the pattern.</summary>
+    /// <param name="At">The index of the instruction.</param>
+    /// <param name="IsAtStart">Whether the path is still before the first character of the text.</param>
+    /// <param name="IsAtEnd">Whether the path has passed an end-of-text assertion, and so cannot consume another
+    /// character.</param>
     private readonly record struct Step(int At, bool IsAtStart, bool IsAtEnd);
 }

@@ -2,8 +2,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>Writes the regular expression that matches exactly one text, as Go's <c>regexp.QuoteMeta</c> does.
-/// </summary>
+/// <summary>Escapes a text so that a regular expression matches it literally, as Go's <c>regexp.QuoteMeta</c>
+/// does.</summary>
 internal static class RegexLiteral
 {
     private const string Specials = @"\.+*?()|[]{}^$";

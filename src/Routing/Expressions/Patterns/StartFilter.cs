@@ -1,8 +1,9 @@
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>Skips ASCII text in which no match can start, by the Shift-Or algorithm over the characters that each of a
-/// match's first positions allows. It serves patterns without a literal prefix, such as <c>(?i)password|token</c>.
-/// </summary>
+/// <summary>Speeds up the search for a pattern without a literal prefix, such as <c>(?i)password|token</c>, by skipping
+/// ASCII text in which no match can start.</summary>
+/// <remarks>Records which characters can occur at each of the first positions of a match, and searches for such a
+/// sequence with the Shift-Or algorithm.</remarks>
 internal sealed class StartFilter
 {
     private const int PositionsMax = 16;

@@ -3,9 +3,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>
-/// A copy of a text in which each byte that is no UTF-8 reads as U+FFFD, which is how Go's patterns see it.
-/// </summary>
+/// <summary>Holds a copy of a text in which each byte that is not valid UTF-8 is replaced with U+FFFD. Go's regular
+/// expressions read invalid bytes in the same way.</summary>
 internal sealed class Utf8Repair
 {
     private byte[] _clean = [];

@@ -36,7 +36,8 @@ public sealed class GoTemplate
     /// <summary>The field names that the template may read from its data, sorted.</summary>
     public IReadOnlyList<string> Fields { get; }
 
-    /// <summary>All names that its output can depend on; null if it uses its data as a whole.</summary>
+    /// <summary>The names of all fields on which the template's output can depend. Null if the template uses its data
+    /// as a whole, as in <c>{{ toJson . }}</c>.</summary>
     internal IReadOnlyList<string>? UsedNames { get; }
 
     /// <summary>The errors of those parts of the template that fail for every line that reaches them, whatever its
@@ -49,8 +50,9 @@ public sealed class GoTemplate
     public static bool TryCompile(string text, [NotNullWhen(true)] out GoTemplate? template, out string error) =>
         TryCompile(text, TemplateFunctions.Find, out template, out error);
 
-    /// <returns>The syntax error, if Go cannot parse the text either. Null if Go can, even if the text uses a function
-    /// that Weir does not offer.</returns>
+    /// <summary>Checks whether a template is invalid in Go too, and not only in Weir.</summary>
+    /// <returns>The error message, or null if the template is valid. A Sprig function that Weir does not offer is not
+    /// an error here.</returns>
     internal static string? FindMistake(string text) =>
         TryCompile(text, TemplateFunctions.FindInSprig, out _, out var error) ? null : error;
 

@@ -12,6 +12,8 @@ internal static class TemplateFormat
 
     /// <summary>Formats values as Go's <c>print</c> does, with a space between two values if neither is a
     /// string.</summary>
+    /// <param name="isLine">Whether to format as <c>println</c> does instead: with a space between any two values, and
+    /// a newline at the end.</param>
     public static string PrintAll(object?[] values, bool isLine)
     {
         var text = new StringBuilder();

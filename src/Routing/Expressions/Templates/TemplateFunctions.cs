@@ -77,13 +77,14 @@ internal static class TemplateFunctions
         : throw new TemplateException(RefusalOf(name) ?? $"function \"{name}\" not defined: "
             + (Suggestion.DidYouMean(name, Known.Keys) ?? "docs/reference/templates.md lists all functions"));
 
-    /// <summary>Finds a function for a syntax check only. A Sprig function that Weir does not offer is found too, and
-    /// returns null.</summary>
-    /// <exception cref="TemplateException">Sprig has no such function.</exception>
+    /// <summary>Finds a function for a syntax check only. For a Sprig function that Weir does not offer, returns a
+    /// placeholder that accepts any arguments and does nothing.</summary>
+    /// <exception cref="TemplateException">Neither Weir nor Sprig has such a function.</exception>
     public static TemplateFunction FindInSprig(string name) =>
         RefusalOf(name) is null ? Find(name) : new TemplateFunction(name, 0, Any, _ => null);
 
-    /// <summary>Why a function that Sprig has is not offered; null when Sprig has none of that name.</summary>
+    /// <summary>Returns the reason why Weir deliberately does not offer a Sprig function. Null for any other
+    /// name.</summary>
     private static string? RefusalOf(string name) => name switch
     {
         "genPrivateKey" or "genCA" or "genCAWithKey" or "genSelfSignedCert" or "genSelfSignedCertWithKey"

@@ -6,9 +6,8 @@ namespace Weir.Routing.Expressions.Templates;
 internal enum TemplateTokenKind : byte { End, Word, Field, Variable, Dot, Text, Number, Sign }
 
 /// <param name="Kind">The type of the token.</param>
-/// <param name="Text">
-/// A word, a field without its dot, a variable with its dollar, a string's content, or a sign.
-/// </param>
+/// <param name="Text">A word, a field name without its dot, a variable with its <c>$</c>, the content of a string, a
+/// number, or punctuation such as <c>|</c> or <c>:=</c>.</param>
 /// <param name="Number">The value of a number token: a long or a double.</param>
 /// <param name="FollowsSpace">Whether white space precedes the token.</param>
 internal readonly record struct TemplateToken(

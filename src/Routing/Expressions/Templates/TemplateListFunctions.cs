@@ -1,7 +1,8 @@
 namespace Weir.Routing.Expressions.Templates;
 
 /// <summary>Sprig's functions for lists and maps. Lists are never modified. Maps are modified only by <c>set</c>,
-/// <c>unset</c> and <c>merge</c>, which copy the values that they insert, so that no map can contain itself.</summary>
+/// <c>unset</c>, <c>merge</c> and its variants. Inserted values are copied, so that no map can contain
+/// itself.</summary>
 internal static class TemplateListFunctions
 {
     public static IEnumerable<TemplateFunction> All => [.. Lists, .. Maps, .. Kinds];

@@ -179,7 +179,7 @@ internal abstract record TemplateExpression
         public override object? Evaluate(TemplateRun run, object? input) => throw new TemplateException(Message);
     }
 
-    /// <summary>The dot, or fields below it.</summary>
+    /// <summary>The current value of the template, <c>.</c>, or a chain of its fields such as <c>.a.b</c>.</summary>
     public sealed record Path(IReadOnlyList<string> Fields) : TemplateExpression
     {
         public override object? Evaluate(TemplateRun run, object? input) => TemplateValues.Field(run.Dot, Fields);

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's numeric functions. A missing value, or a text that is not a number, counts as 0.</summary>
+/// <summary>Sprig's numeric functions. A text that is not a number counts as 0. So does a missing value, except in
+/// <c>atoi</c>, which then fails.</summary>
 internal static class TemplateNumberFunctions
 {
     public static TemplateFunction[] All =>

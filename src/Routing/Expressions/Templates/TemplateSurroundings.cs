@@ -3,10 +3,12 @@ using System.Security.Cryptography;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>The inputs of a template other than its data. They are the same for all executions in a batch.</summary>
-/// <param name="Now">Nanoseconds since the epoch.</param>
+/// <summary>The inputs of a template other than its data. Pipeline stages use the same values for all lines of a
+/// batch.</summary>
+/// <param name="Now">The time that <c>now</c> returns, in nanoseconds since the epoch.</param>
 /// <param name="Zone">The time zone in which times are parsed and formatted, unless a function names another.</param>
-/// <param name="Variable">Returns an environment variable of the process, or null if it is not set.</param>
+/// <param name="Variable">Returns the value of a variable, or null if it is not set. These are usually the environment
+/// variables of the process, but LogQL and alert templates pass their own values this way.</param>
 /// <param name="Chance">The source of random values.</param>
 public sealed record TemplateSurroundings(
     long Now, TimeZoneInfo Zone, Func<string, string?> Variable, TemplateChance Chance)
@@ -18,8 +20,9 @@ public sealed record TemplateSurroundings(
 /// <summary>Generates random bytes for the templates of one batch. Not thread-safe.</summary>
 /// <param name="seeds">Supplies the key. It is shared between sources, and is locked once per batch, when the first
 /// random value is needed.</param>
-/// <remarks>The bytes are the SHA-256 of a 32-byte key and a counter. A seed of <see cref="Random"/> has only 31 bits,
-/// so two sources in a fleet could get the same seed, and give their lines the same identifiers.</remarks>
+/// <remarks>The bytes are the SHA-256 of a 32-byte key and a counter. A seeded <see cref="Random"/> would not be
+/// enough, because its seed has only 31 bits: two sources in a fleet could get the same seed, and give their lines the
+/// same identifiers.</remarks>
 public sealed class TemplateChance(Random seeds)
 {
     private const int KeyBytes = 32;

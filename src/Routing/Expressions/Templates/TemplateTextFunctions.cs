@@ -5,7 +5,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>String functions. Promtail's take the string as their first argument, and Sprig's as their last.</summary>
+/// <summary>String functions. Most of Promtail's take the string as their first argument, and most of Sprig's as their
+/// last.</summary>
 internal static class TemplateTextFunctions
 {
     public static IEnumerable<TemplateFunction> All => [.. Promtail, .. Sprig, .. Patterns];

@@ -4,7 +4,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's functions of words, paths and patterns.</summary>
+/// <summary>Sprig's functions for words and their case, file paths and regular expressions.</summary>
 internal static class TemplateWordFunctions
 {
     public static IEnumerable<TemplateFunction> All => [.. Words, .. Paths, .. Patterns];

@@ -2,7 +2,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Time;
 
-/// <summary>Translates the time formats of Java and <c>strftime</c> to Go layouts, for hints.</summary>
+/// <summary>Translates the time formats of Java and <c>strftime</c> to Go layouts, so that a message about a wrong
+/// format can suggest the right layout.</summary>
 internal static class ForeignTimeFormats
 {
     private static readonly Dictionary<string, string> Java = new(StringComparer.Ordinal)
@@ -42,7 +43,8 @@ internal static class ForeignTimeFormats
                 if (letter == 'S') layout.Append('0', field.Length);
                 else if (Java.TryGetValue(field, out var element)) layout.Append(element);
                 else return null;
-                // only repeated letters prove a Java format, because Go layouts also have T and Z
+                // Only a repeated letter, as in "yyyy", proves that this is a Java format. Go layouts also contain a
+                // single T or Z.
                 hasField |= field.Length > 1;
                 at += field.Length - 1;
             }

@@ -60,7 +60,7 @@ internal readonly record struct GoTimePart(GoTimeElement Element, string Text)
         part = default;
         var rest = layout.AsSpan(at);
         if (rest[0] is '.' or ',') return TryReadFraction(layout, at, out part);
-        // a literal underscore before the year 2006, and not the padded day _2
+        // "_2006" is a literal underscore followed by the year 2006. It does not begin with "_2", the space-padded day.
         if (rest.StartsWith("_2006")) return false;
         foreach (var (text, element) in Words)
         {

@@ -84,7 +84,7 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
         }
     }
 
-    /// <summary>Matches literal text. A run of spaces in the layout matches any number of spaces, or the end of the
+    /// <summary>Matches literal text. A run of spaces in the layout matches one or more spaces, or the end of the
     /// text.</summary>
     private bool TryReadText(byte[] text)
     {

@@ -29,7 +29,7 @@ internal sealed class ReadTick
     /// <summary>The monotonic time. Ticks are at its multiples of <see cref="Interval"/>.</summary>
     public TimeSpan Now => _time.GetElapsedTime(0);
 
-    /// <summary>No reader has had data since before the last tick.</summary>
+    /// <summary>Whether no reader has had data for one and a half intervals.</summary>
     public bool IsQuiet => Now.Ticks >= Volatile.Read(ref _quietAt);
 
     /// <summary>Returns the shared instance for a clock. A node has one clock, and therefore one instance.</summary>
@@ -40,8 +40,9 @@ internal sealed class ReadTick
 
     public void NoteRead(TimeSpan now) => Volatile.Write(ref _quietAt, (now + QuietTime).Ticks);
 
-    /// <summary>Wakes a reader once, when the monotonic clock reaches the next multiple of
-    /// <paramref name="pause"/>.</summary>
+    /// <summary>Wakes a reader once, when the monotonic clock reaches the next multiple of <paramref name="pause"/>. If
+    /// that is less than a quarter of the pause away and no other reader is waiting for it, the multiple after it is
+    /// used.</summary>
     /// <param name="pause"><see cref="Interval"/> divided by a power of two.</param>
     public void Schedule(Signal reader, TimeSpan pause)
     {

@@ -1,7 +1,8 @@
 namespace Weir.Routing.Foundation.Actors;
 
 /// <summary>Restarts a loop after a fault according to a <see cref="RestartPolicy"/>, without leaving the caller's
-/// scheduling context. Simulations and trials need that; a running node uses Akka.NET instead.</summary>
+/// scheduling context. Simulation tests need that to order all steps. A running node restarts its loops with Akka.NET
+/// instead.</summary>
 public static class Supervision
 {
     /// <summary>Returns when <paramref name="run"/> returns. A stop through <paramref name="cancel"/> does not count as

@@ -2,8 +2,9 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>The <c>weir</c> commands that query a node. A message inserts one as a value, and the same value tells
-/// <see cref="CallerOptions"/> where to add options.</summary>
+/// <summary>The <c>weir</c> commands that query a node. A message that suggests such a command inserts the value from
+/// here, so that <see cref="CallerOptions"/> can find the same text in the message and add the user's options, such as
+/// <c>--addr</c>.</summary>
 internal static class CommandCatalogue
 {
     public static readonly SuggestedCommand Reload = new("weir reload", CommandScope.Node);

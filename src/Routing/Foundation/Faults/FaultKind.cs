@@ -3,8 +3,8 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>The severity of a fault, by its effect on the data. The numbers are sent between nodes.</summary>
 internal enum FaultLevel : byte
 {
-    /// <summary>A fault in something that was only found by a wildcard or a default. It does not affect <c>weir status
-    /// --check</c>.</summary>
+    /// <summary>A fault that may need no action, such as an unreadable file that only a wildcard found. It does not
+    /// affect <c>weir status --check</c>.</summary>
     Note = 0,
 
     /// <summary>Data flows, but the fault needs attention.</summary>

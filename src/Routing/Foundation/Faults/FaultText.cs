@@ -35,8 +35,9 @@ internal static partial class FaultText
     public static string Cut(string text, int lengthMax) => text.Length <= lengthMax
         ? text : text[..(char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)];
 
-    /// <summary>Returns the remedy that gives a pod capabilities. Kubernetes gives added capabilities only to root. The
-    /// Helm chart replaces the whole field, so the remedy repeats its default.</summary>
+    /// <summary>Returns the remedy that gives a pod Linux capabilities. It sets <c>runAsUser: 0</c>, because Kubernetes
+    /// gives added capabilities only to root. It repeats the Helm chart's default <c>drop: [ALL]</c>, because a value
+    /// for <c>capabilities</c> replaces that whole field.</summary>
     public static string AddPodCapabilities(string names) =>
         $"set `runAsUser: 0` and `capabilities: {{drop: [ALL], add: [{names}]}}` in the container's securityContext "
         + "(in the Helm chart, agents.securityContext)";

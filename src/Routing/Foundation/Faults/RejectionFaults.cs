@@ -6,8 +6,9 @@ internal static class RejectionFaults
     private const string Section = "WeirEntriesRefused";
     private const string Resend = "then `weir deadletters resend --all`";
 
-    /// <summary>The remedy that enables time sharding and then resends. By the time of a resend a stream has newer
-    /// lines, and Loki rejects lines that are an hour older than those.</summary>
+    /// <summary>The remedy that enables time sharding and then resends the dead letters. Time sharding is needed
+    /// because the stream has received newer lines by then, and Loki rejects lines that are an hour older than the
+    /// newest line of their stream.</summary>
     private const string ShardAndResend = "[[{own_time_sharding}, run `weir reload`, ]]" + Resend;
 
     private const string ShardIfOld =

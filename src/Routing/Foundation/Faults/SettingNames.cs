@@ -1,8 +1,9 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>What each kind of component calls the settings that shared remedies refer to. A template inserts one as
-/// <c>{own_timeout}</c>. It is missing for a component without that setting, which leaves out an optional part.
-/// </summary>
+/// <summary>Gives the name that a setting has in each kind of component, so that components can share a remedy. For
+/// example, <c>{own_timeout}</c> in a remedy's template becomes "remote_timeout" for <c>loki.write</c>.</summary>
+/// <remarks>If the component has no such setting, the placeholder is empty, and an optional part of the template that
+/// contains it is left out.</remarks>
 internal static class SettingNames
 {
     public const string Prefix = "own_";
