@@ -33,7 +33,8 @@ internal sealed class MemoryReservation(MemoryAccount account)
     }
 
     /// <summary>Releases the reservation, and waits in line for a new one.</summary>
-    /// <param name="isOptional">If true, the wait ends without a reservation when the component is stalled.</param>
+    /// <param name="isOptional">If true, the wait ends without a reservation when the component has got no optional
+    /// reservation for a while (<see cref="MemoryAccount.IsStalled"/>).</param>
     /// <exception cref="OperationCanceledException">The wait was cancelled, and nothing is reserved.</exception>
     public async Task ReserveAsync(long bytes, bool isOptional, TimeProvider time, CancellationToken cancel)
     {

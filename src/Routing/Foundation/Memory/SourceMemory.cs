@@ -1,8 +1,9 @@
 namespace Weir.Routing.Foundation.Memory;
 
 /// <summary>The memory budget for data that the sources of a node have read and not yet handed over.</summary>
-/// <remarks>A component may hold only as much as is still free, and can always make one reservation. So a component
-/// under backpressure never starves another one. Thread-safe.</remarks>
+/// <remarks>A component may reserve as much as it leaves free for the others, or 1/16 of the budget if that is more. A
+/// component that holds nothing can always make one reservation, of any size. So a component under backpressure never
+/// starves another one. Thread-safe.</remarks>
 /// <param name="heapBytes">The most that the process can allocate.</param>
 internal sealed class SourceMemory(long heapBytes)
 {

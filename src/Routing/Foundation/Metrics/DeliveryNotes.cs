@@ -13,8 +13,8 @@ internal sealed class DeliveryNotes
 
     private static readonly TimeSpan UnverifiedShownFor = TimeSpan.FromHours(1);
 
-    /// <summary>How long a note about pacing stays after the last wait, so that it does not flicker between two
-    /// pushes.</summary>
+    /// <summary>How long the note that a backlog of traces is sent at a limited rate stays after the last delay, so
+    /// that the note does not flicker between two pushes.</summary>
     private static readonly TimeSpan PaceShownFor = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();

@@ -24,8 +24,8 @@ public sealed class HeldSources
     /// <summary>The reason why sources are blocked to protect the spool's reserve; null if none is blocked.</summary>
     internal Fault? ReserveFault { get; set; }
 
-    /// <summary>Stored lines that have no pipeline to continue in, by source and by the component that held them.
-    /// </summary>
+    /// <summary>Faults about held lines that cannot leave the spool, because the component that held them is no longer
+    /// configured and their source has no pipeline. The key is the source and that component.</summary>
     internal ConcurrentDictionary<(SourceKey Source, string Holder), Fault> Stranded { get; } = new();
 
     /// <summary>Whether a source feeds a destination that has an endpoint.</summary>
@@ -40,7 +40,8 @@ public sealed class HeldSources
         lock (_gate) return [.. _ways.Where(way => way.Value.Contains(component)).Select(way => way.Key)];
     }
 
-    /// <summary>Whether a destination without an endpoint has sources, and none of them waits for it.</summary>
+    /// <summary>Whether a destination without an endpoint has sources, and all of them also feed a destination that has
+    /// an endpoint. No source is then blocked for this destination, and its data is dropped and counted.</summary>
     internal bool IsLeftOut(string destination)
     {
         lock (_gate)

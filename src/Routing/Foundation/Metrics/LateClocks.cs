@@ -47,8 +47,10 @@ internal sealed class LateClocks
         }
     }
 
-    /// <summary>Forgets the streams that have had no late line lately, and reports the others.</summary>
-    /// <returns>One note for each source and lag, to the nearest quarter of an hour.</returns>
+    /// <summary>Forgets the streams that have had no late line for 15 minutes, and reports the remaining streams whose
+    /// lag is steady.</summary>
+    /// <returns>One note for each source and lag, where lags are grouped to the nearest quarter of an hour. At most
+    /// <see cref="NotesMax"/> notes.</returns>
     public List<Fault> Review(long now)
     {
         lock (_clocks)

@@ -25,8 +25,8 @@ public sealed class MetricFamily
     public IReadOnlyList<string> LabelNames => _labelNames;
     internal double[] Bounds { get; }
 
-    /// <summary>Another family with the same labels, whose series this family also renders. Series that were never used
-    /// here are rendered as 0, and take no memory.</summary>
+    /// <summary>Another family with the same label names. If it is set, this family renders one series for each series
+    /// of that family. Series that were never used in this family are rendered as 0, and take no memory.</summary>
     internal MetricFamily? ShownWith { get; set; }
 
     public IEnumerable<Metric> Series => ShownWith is null ? _series.Values

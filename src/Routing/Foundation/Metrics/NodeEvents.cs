@@ -25,8 +25,8 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     public MetricRegistry Metrics { get; } = metrics;
 
-    /// <summary>Runs the loops of the node's actors. If null, they run in their callers' scheduling context, through
-    /// which a simulation orders all steps.</summary>
+    /// <summary>Runs the loops of the node's actors. If null, each loop runs without Akka.NET, in the scheduling
+    /// context of its caller, so that a simulation can control the order of all steps.</summary>
     public ISupervision? Supervision { get; init; }
 
     /// <summary>The reason why the spool accepts no data and sources are blocked, with its remedy; null while commits

@@ -3,8 +3,8 @@ namespace Weir.Routing.Foundation.Ports;
 /// <summary>An endpoint that receives the backlog of another lane.</summary>
 internal sealed record CopyTarget(string Endpoint)
 {
-    /// <summary>Earlier names of the endpoint. Fragments that it acknowledged under these names are not copied
-    /// either.</summary>
+    /// <summary>Earlier names of the endpoint. A fragment that the endpoint has acknowledged, under its current name or
+    /// one of these, is not copied to its lane.</summary>
     public IReadOnlyList<string> FormerNames { get; init; } = [];
 
     /// <summary>The endpoint has no entry for the tenant: see <see cref="Fragment.UnlistedAt"/>.</summary>

@@ -24,10 +24,11 @@ public class Fragment(
     /// <summary>The component that read its lines; "" when it is not known.</summary>
     public string Source { get; set; } = "";
 
-    /// <summary>The spool's number for the ledger account of the fragment's lines; 0 if there is none.</summary>
+    /// <summary>The id of the ledger account in which the fragment's lines are counted; 0 if there is none. The spool
+    /// keeps one account for each source component and hour.</summary>
     public long Account { get; set; }
 
-    /// <summary>The hour of that account, counted from the Unix epoch.</summary>
+    /// <summary>The hour of the fragment's ledger <see cref="Account"/>, counted from the Unix epoch.</summary>
     public long Hour { get; set; }
 
     /// <summary>The counts of the entries by stream and hour. Set only for the spool that first stores the fragment;

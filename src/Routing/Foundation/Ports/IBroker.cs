@@ -29,10 +29,12 @@ public enum QueueUse : byte
     /// <summary>Fragments for the writer of a shard. Limited in bytes; a full queue rejects messages.</summary>
     Shard,
 
-    /// <summary>Parked fragments of one lane. Limited in bytes; a full queue rejects messages.</summary>
+    /// <summary>Fragments of one lane that a writer has parked: stored for a later retry, because the endpoint does not
+    /// accept them. Limited in bytes; a full queue rejects messages.</summary>
     Parked,
 
-    /// <summary>Notes that say which lanes of a shard are parked.</summary>
+    /// <summary>Small messages ("notes") that say which lanes of a shard have fragments in a <see cref="Parked"/>
+    /// queue.</summary>
     ParkedIndex,
 
     /// <summary>Fragments that an endpoint has permanently rejected.</summary>
@@ -44,7 +46,7 @@ public enum QueueUse : byte
 /// only when nothing is unread.</param>
 public readonly record struct QueueDepth(long Unread, bool IsOwn);
 
-/// <param name="IsConnected">Whether there is a connection to any of the brokers.</param>
+/// <param name="IsConnected">Whether the node's connections for publishing and for consuming are both open.</param>
 /// <param name="Node">The connected broker, without credentials; "" when there is none.</param>
 /// <param name="BlockedBy">The alarm (memory or disk) for which the broker blocks publishing; "" if it is not
 /// blocked.</param>

@@ -4,8 +4,8 @@ namespace Weir.Routing.Foundation.Ports;
 /// <remarks>Each method throws <see cref="IOException"/> if the broker does not answer in time.</remarks>
 internal interface IBrokerDeadLetters
 {
-    /// <returns>Letters ordered by id, without their bodies, and whether the broker has more than it could read.
-    /// </returns>
+    /// <returns>Letters ordered by id, without their bodies. <c>HasUnread</c> is true on the last page if the broker
+    /// holds further letters that could not be listed.</returns>
     ValueTask<(IReadOnlyList<StoredDeadLetter> Letters, bool HasUnread)> ListAsync(
         long afterId, int countMax, CancellationToken cancel);
 

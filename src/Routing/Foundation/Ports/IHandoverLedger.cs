@@ -4,7 +4,8 @@ namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>Identifies the delivery to one endpoint of a fragment that an agent handed to the broker.</summary>
 /// <param name="Node">The node that sealed the fragment.</param>
-/// <param name="Epoch">The epoch of that node's start. Together with the sequence, it identifies the fragment.</param>
+/// <param name="Epoch">A number that the node chooses at random at each start. Together with the sequence, it
+/// identifies the fragment.</param>
 /// <param name="Endpoint">The endpoint of this delivery; "" for the fragment as a whole.</param>
 public sealed record HandoverKey(
     string Node, long Epoch, string Destination, string Tenant, int Partition, string Endpoint, long Sequence);
@@ -25,7 +26,8 @@ public sealed record HandoverNote(
 /// <param name="Node">The node that read the lines.</param>
 public readonly record struct HandoverRow(string Node, LedgerRow Row);
 
-/// <summary>A row that another writer may have too.</summary>
+/// <summary>A ledger row for a fragment that another writer may have recorded too. The key identifies the fragment, so
+/// that it is counted only once.</summary>
 public readonly record struct DoubtfulRow(HandoverKey Key, HandoverRow Row);
 
 /// <param name="Since">The start of the first hour that the rows cover, as in <see cref="LedgerRows"/>.</param>

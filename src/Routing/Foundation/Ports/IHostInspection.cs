@@ -33,6 +33,7 @@ public interface IHostInspection
     internal Fault? FindJournalFault(string folder) =>
         JournalProblem(folder) is { } error ? JournalFaults.Unreadable.Create(folder).With("error", error) : null;
 
-    /// <returns>Why the files of a target cannot be read; null if that is not known, or only a note.</returns>
+    /// <returns>The fault that explains why the files of a target cannot be read; null if no such fault is found.
+    /// Faults that are only notes are not returned.</returns>
     internal Fault? FindPathFault(IReadOnlyDictionary<string, string> target) => null;
 }

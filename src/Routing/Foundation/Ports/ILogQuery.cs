@@ -26,8 +26,8 @@ public enum QueryOutcome : byte
 /// <param name="AnswerBytesMax">The largest response that is accepted, in bytes.</param>
 public readonly record struct LogPageQuery(string Selector, long From, long To, int Limit, int AnswerBytesMax)
 {
-    /// <summary>If not zero, <see cref="Selector"/> is a metric query. It is evaluated at this interval from the first
-    /// instant to the last, and its result is not limited.</summary>
+    /// <summary>If not zero, <see cref="Selector"/> is a metric query, which is evaluated at this interval from
+    /// <see cref="From"/> to <see cref="To"/>. <see cref="Limit"/> is then ignored.</summary>
     public TimeSpan Step { get; init; }
 }
 

@@ -39,19 +39,21 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The text of a 400 that does not fit into <see cref="Detail"/>; otherwise null.</summary>
     internal string? LongDetail { get; init; }
 
-    /// <summary>The detail is the text of an OTLP partial success with a count of 0.</summary>
+    /// <summary>Whether <see cref="Detail"/> is a warning: the message of an OTLP partial success that reports no
+    /// rejected records.</summary>
     internal bool IsWarning { get; init; }
 
     /// <summary>The form of a 2xx response. Null if the protocol itself proves that a receiver has answered, as gRPC's
     /// status does.</summary>
     internal SuccessShape? Shape { get; init; }
 
-    /// <summary>Whether this is a 2xx of a different form than the URL has returned before. It may come from another
-    /// site.</summary>
+    /// <summary>Whether this is a 2xx that may come from another site than the endpoint, as when an ingress has lost
+    /// its route. Either its form differs from the URL's earlier successes, or the URL is suspected of accepting any
+    /// request.</summary>
     internal bool IsUnusual { get; init; }
 
-    /// <summary>Whether this is a 2xx from a URL without a history. It counts as a success only after the URL has been
-    /// tested.</summary>
+    /// <summary>Whether this 2xx counts as a success only after a test of the URL, for example because it is the URL's
+    /// first success. The test sends an invalid request, which a real receiver rejects.</summary>
     internal bool IsUntested { get; init; }
 
     /// <summary>The number of samples that the endpoint reports as stored; null if it does not report one.</summary>
@@ -63,7 +65,8 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The host and port of the proxy at which the push failed; null for other failures.</summary>
     internal string? Proxy { get; init; }
 
-    /// <summary>With a 5xx: the IP address to which the endpoint's name has led, if it is known.</summary>
+    /// <summary>For a 5xx response: the IP address to which the endpoint's host name was last resolved for a
+    /// connection, if it is known.</summary>
     internal string? Address { get; init; }
 
     /// <summary>With a 400: the subject and date of the client certificate, if there is one.</summary>

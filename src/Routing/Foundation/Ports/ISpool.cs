@@ -19,7 +19,8 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// endpoints.</summary>
     public const string Broker = "@broker";
 
-    /// <summary>The endpoint of spans that wait until their trace is decided.</summary>
+    /// <summary>The endpoint name of the lanes in which spans wait until tail sampling decides whether to keep their
+    /// trace.</summary>
     public const string Decision = "@decision";
 
     /// <summary>The endpoint of a host's fragments until the writers of its fleet have reported their
@@ -38,7 +39,8 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// <summary>Whether the lane's fragments are for a destination as a whole, and not for one endpoint.</summary>
     internal bool IsUnassigned => Carrier.Placeholders.Contains(Endpoint);
 
-    /// <summary>Whether the lane holds one stream or series that was set aside from its <see cref="Origin"/>.</summary>
+    /// <summary>Whether the lane holds a single stream or series that was moved out of its ordinary lane
+    /// (<see cref="Origin"/>), because the endpoint keeps failing on it and it would block the other streams.</summary>
     internal bool IsSetAside => Partition < 0;
 
     /// <inheritdoc cref="PartitionNumber.GetSide"/>
@@ -89,8 +91,8 @@ public readonly record struct FragmentFacts(
 /// any longer.</summary>
 public readonly record struct Acknowledgement(long FragmentId, string Endpoint)
 {
-    /// <summary>The number of entries that the endpoint did not accept. They are now dead letters, or set
-    /// aside.</summary>
+    /// <summary>The number of entries that the endpoint did not accept. They are now dead letters, or wait in a lane of
+    /// their own (<see cref="LaneKey.IsSetAside"/>).</summary>
     public long Refused { get; init; }
 
     /// <summary>The bytes of the lines counted in <see cref="Refused"/>.</summary>
@@ -135,9 +137,11 @@ public sealed record StoredDeadLetter(long Id, DeadLetter Letter);
 /// <param name="Rest">The entries that the letter keeps; null if there are none.</param>
 internal sealed record ConfirmedLetter(StoredDeadLetter Before, Fragment? Rest);
 
-/// <summary>A dead letter whose lines are in the fragments of the same transaction, with other labels.</summary>
+/// <summary>A dead letter that is resent with changed labels. Its lines are in the new fragments of the same
+/// transaction.</summary>
 /// <param name="Streams">The counts of its lines under their old labels.</param>
-/// <param name="IsAudited">The fragments have the new counts. Otherwise an audit does not compare the lines.</param>
+/// <param name="IsAudited">Whether the new fragments carry stream counts for the new labels. If false, audits leave
+/// these lines out when they compare the counts with the endpoint.</param>
 internal sealed record RelabeledLetter(long Id, FragmentKey Key, IReadOnlyList<StreamCount> Streams, bool IsAudited);
 
 /// <summary>One atomic, durable write to the spool. The caller may reuse its memory once the commit returns.</summary>
@@ -267,7 +271,8 @@ public interface ISpool : IAsyncDisposable
     /// <exception cref="IOException">The disk failed or has no room; nothing changed.</exception>
     internal ValueTask ReviseUnlistedAsync(LaneKey lane, CopyTarget rule, CancellationToken cancel) => default;
 
-    /// <summary>What this node has lost in the last hour, also before a restart. It does no I/O.</summary>
+    /// <summary>Lists faults for the data that this node has lost, or whose delivery it could not verify, in the last
+    /// hour, also before a restart. It does no I/O.</summary>
     internal IEnumerable<Fault> ListLosses() => [];
 
     /// <summary>Measures the free disk space again, which may change the budget.</summary>

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>A loop, its place in the tree of actors, and how it is restarted after faults.</summary>
-/// <param name="Parents">Names of the actors above it, from the top. The host is not among them.</param>
+/// <param name="Parents">The names of the actors above the loop, from the top, without the root actor.</param>
 /// <param name="RunAsync">One run, until it ends or faults.</param>
 /// <param name="Faulted">Called for each fault, with the number of faults in a row.</param>
 /// <param name="FaultsMax">The most consecutive faults that are followed by a restart; <see cref="int.MaxValue"/> for

@@ -7,7 +7,8 @@ namespace Weir.Routing.Foundation.Ports;
 /// <remarks>An entry that a query returns is stored, whatever this rule says.</remarks>
 internal static class LokiVisibility
 {
-    /// <summary><c>query_ingesters_within</c> is three hours. A single binary uses 2 h 41 min instead
+    /// <summary>The age up to which a query is sure to ask Loki's ingesters for an entry. It is just below the shorter
+    /// of Loki's two limits: <c>query_ingesters_within</c> is three hours, but a single binary uses 2 h 41 min instead
     /// (<c>shipperMinIngesterQueryStoreDuration</c>).</summary>
     public static readonly TimeSpan IngesterWindow = TimeSpan.FromMinutes(160);
 

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Foundation.Ports;
 
-/// <summary>The fields of a partition number, and the order between partitions that follows from them.</summary>
+/// <summary>Packs and unpacks a partition number, and decides whether one partition must wait for another. Bits 0 to 9
+/// are the shard, bits 10 to 20 the layout (see <see cref="Create"/>), and bits 21 to 24 the side lane.</summary>
 /// <remarks>The spool stores the partition number with each fragment, so the order between partitions needs no separate
 /// record.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
@@ -27,8 +28,9 @@ internal static class PartitionNumber
     /// <summary>Whether the partition may have to wait for another one; see <see cref="Follows"/>.</summary>
     public static bool HasBarrier(int partition) => partition > ShardMask;
 
-    /// <summary>Whether streams can have moved to a partition from another one that still has their older entries.
-    /// Its fragments then wait for all older fragments of the other.</summary>
+    /// <summary>Whether streams can have moved from <paramref name="other"/> to <paramref name="partition"/>, into a
+    /// side lane or after a change of <c>min_shards</c>. To keep these streams in order, the fragments of
+    /// <paramref name="partition"/> then wait for all older fragments of <paramref name="other"/>.</summary>
     public static bool Follows(int partition, int other)
     {
         if (!HasBarrier(partition) || other < 0 || other == partition) return false;

@@ -14,7 +14,8 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
     /// <summary>A sum of hashes keeps 62 bits, so that two sums can be added in 64 bits without overflow.</summary>
     private const long HashMask = (1L << 62) - 1;
 
-    /// <summary>The size of the entries in a push. A batch that spans hours counts in its first.</summary>
+    /// <summary>The encoded size of the entries in a push, in bytes. If a stream's entries in one batch span several
+    /// hours, all of their bytes are counted in the hour of the first entry.</summary>
     internal int EncodedBytes { get; init; }
 
     internal StreamEdge Edge { get; init; }
@@ -52,8 +53,8 @@ public readonly record struct CountedHour(int Hour, long Entries, long Hash)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LateDelivery? Late { get; init; }
 
-    /// <summary>Where the hour's counted entries end. Null if the hour has had no new entries lately, or if the node
-    /// runs Weir 0.9.0.</summary>
+    /// <summary>Describes the newest of the hour's counted entries, for audits. Null if the hour has had no new entries
+    /// lately, or if the node runs Weir 0.9.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StreamEdge? Edge { get; init; }
 }

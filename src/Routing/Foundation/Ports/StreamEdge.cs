@@ -2,13 +2,15 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Foundation.Ports;
 
-/// <summary>Where the counted entries of a stream and hour end. An audit needs this to tell them from the entries that
-/// are read while it runs. Timestamps are Unix nanoseconds.</summary>
-/// <param name="Entries">The number of entries that the edge describes. After a restart, the hour can have
-/// more.</param>
+/// <summary>The time range and the newest entries of one stream and hour, as far as they are counted. An audit needs
+/// this to distinguish the counted entries from entries that are read while the audit runs. Timestamps are Unix
+/// nanoseconds.</summary>
+/// <param name="Entries">The number of entries that the edge describes. Edges are kept only in memory, so after a
+/// restart the hour can have more.</param>
 /// <param name="TailEntries">The number of entries in the same ten-second slot as the newest entry.</param>
 /// <param name="TailHash">The hash of the entries in that slot, as in <see cref="StreamCount"/>.</param>
-/// <param name="Unordered">At most this many were appended after an entry with the same or a later timestamp.</param>
+/// <param name="Unordered">An upper bound on the entries that were not newer than <paramref name="Newest"/> when they
+/// were appended. If one entry of an appended group is that old, the whole group is counted.</param>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 public readonly record struct StreamEdge(
     long Entries, long Oldest, long Newest, long TailEntries, long TailHash, long Unordered)

@@ -6,8 +6,9 @@ using System.Text.RegularExpressions;
 namespace Weir.Routing.Foundation.Text;
 
 /// <summary>A URL, a host with an optional port, or a socket path, as output shows it. The user, the password, the
-/// fragment and the values of the query are hidden. Any other text is hidden whole.</summary>
-/// <remarks>Two addresses can look the same, so never use the result as a key.</remarks>
+/// fragment and the values of the query are hidden. A text that is not such an address is hidden completely.</summary>
+/// <remarks>The values of harmless parameters (<see cref="IsHarmless"/>) are shown, and the value of <c>target</c> is
+/// treated as an address of its own. Two addresses can look the same, so never use the result as a key.</remarks>
 internal readonly partial struct DisplayUrl(string text)
 {
     public const string Mask = "***";
@@ -52,7 +53,8 @@ internal readonly partial struct DisplayUrl(string text)
         return $"{address[..^path.Length]}{shown}~{hash:x4}{name[address.Length..]}";
     }
 
-    /// <summary>Whether a parameter only selects what an exporter returns.</summary>
+    /// <summary>Whether a query parameter only selects the data that an exporter returns, so that its value need not be
+    /// hidden.</summary>
     public static bool IsHarmless(string parameter) =>
         parameter is "module" or "format" or "debug" or "collect[]" or "exclude[]" or "match[]" or "name[]";
 
@@ -96,8 +98,9 @@ internal readonly partial struct DisplayUrl(string text)
         // mark, or another option.
         var stray = FindEnd(url, path, "= \t\n");
         if (stray < query) hidden[(stray + 1)..query].Fill(true);
-        // Hide the text after an escaped question mark (%3F), unless it starts with a parameter name. A scrape escapes
-        // the question mark in metrics_path, as Prometheus does.
+        // A scrape escapes a question mark in metrics_path as %3F, as Prometheus does, so a query can be part of the
+        // path. Hide all of the text after %3F, unless it starts with "name=". In that case, the rule above has already
+        // hidden everything after the equals sign.
         var escaped = url.IndexOf(EscapedQuery, path, query - path, StringComparison.OrdinalIgnoreCase);
         if (escaped >= 0 && !ParameterName().IsMatch(url.AsSpan(escaped + EscapedQuery.Length)))
             hidden[(escaped + EscapedQuery.Length)..query].Fill(true);

@@ -21,7 +21,8 @@ public sealed record PrometheusExporterOptions
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ISamplesReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Whether a series <c>target_info</c> has the attributes of each resource.</summary>
+    /// <summary>Whether to emit a <c>target_info</c> series for each resource, with the resource's attributes as
+    /// labels.</summary>
     [Argument("include_target_info")]
     public bool IncludesTargetInfo { get; init; } = true;
 

@@ -22,7 +22,8 @@ public enum DebugVerbosity
 [Component("otelcol.exporter.debug", Exports = typeof(TelemetryExports))]
 public sealed record DebugExporterOptions
 {
-    /// <summary><c>basic</c> counts the records of a request; the others show them.</summary>
+    /// <summary><c>basic</c> logs the number of records in a request. <c>normal</c> and <c>detailed</c> also log each
+    /// record.</summary>
     [Argument("verbosity")]
     public DebugVerbosity Verbosity { get; init; }
 
@@ -30,7 +31,8 @@ public sealed record DebugExporterOptions
     [Argument("sampling_initial")]
     public int SamplingInitial { get; init; } = 2;
 
-    /// <summary>After that, every Nth request in the same second is logged; 0 for none.</summary>
+    /// <summary>After the first <c>sampling_initial</c> requests of a second, every Nth further request is logged; 0
+    /// for none.</summary>
     [Argument("sampling_thereafter")]
     public int SamplingThereafter { get; init; } = 1;
 

@@ -7,8 +7,9 @@ internal static class LabelName
 {
     private const string Prefix = "key";
 
-    /// <summary>Replaces all characters but letters and digits with underscores. A name that begins with a digit or a
-    /// single underscore then gets the prefix <c>key_</c>.</summary>
+    /// <summary>Replaces all characters but ASCII letters and digits with underscores. A name that then begins with a
+    /// digit or a single underscore gets a prefix: <c>1a</c> becomes <c>key_1a</c>, and <c>_a</c> becomes
+    /// <c>key_a</c>.</summary>
     public static string Of(string attribute)
     {
         var name = new StringBuilder(attribute.Length + Prefix.Length + 1);

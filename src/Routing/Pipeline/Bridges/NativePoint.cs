@@ -27,7 +27,8 @@ internal sealed class NativePoint
     public PointKind Kind =>
         _schema == HistogramWriter.CustomBucketsSchema ? PointKind.Histogram : PointKind.ExponentialHistogram;
 
-    /// <param name="wire">Begins with field 4 of a <c>TimeSeries</c>.</param>
+    /// <param name="wire">Protobuf bytes that begin with the native histogram, which is field 4 of a remote write
+    /// <c>TimeSeries</c>.</param>
     /// <returns>Null if there is no histogram, or if its buckets do not match its bounds or are too far
     /// apart.</returns>
     public static NativePoint? Read(ReadOnlySpan<byte> wire)

@@ -5,7 +5,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Converts exponential OTLP histograms to native ones, as field 4 of a series.</summary>
+/// <summary>Converts exponential OTLP histograms to Prometheus native histograms, encoded as field 4 of a remote write
+/// <c>TimeSeries</c>.</summary>
 internal sealed class NativeSamples
 {
     private const int SchemaMin = -4;

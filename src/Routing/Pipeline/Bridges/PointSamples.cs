@@ -33,8 +33,9 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
     /// <summary>The name of a histogram that could not be converted to a native histogram.</summary>
     public string? InvalidHistogram { get; private set; }
 
-    /// <summary>The metrics that this node has summed from deltas. <see cref="Totals"/> checks whether several
-    /// resources share one of their series. Null for none.</summary>
+    /// <summary>The names of the metrics that this node has converted from deltas to cumulative totals; null if there
+    /// are none. For these metrics, <see cref="Totals"/> checks whether several resources write to the same
+    /// series.</summary>
     public IReadOnlySet<string>? SummedMetrics { get; init; }
 
     public SharedTotals? Totals { get; init; }

@@ -4,9 +4,10 @@ using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Converts OTLP log records to entries, for <c>otelcol.exporter.loki</c>. Hint attributes select the labels,
-/// and everything else goes into the line.</summary>
-/// <remarks>Most records have no hints, and for those only the line is allocated. Not thread-safe.</remarks>
+/// <summary>Converts OTLP log records to entries, for <c>otelcol.exporter.loki</c>. Hint attributes (<c>loki.*</c>)
+/// select the labels, and everything else goes into the line.</summary>
+/// <remarks>Most records have no hints. In the JSON format, <see cref="RecordJson"/> usually writes their lines without
+/// decoding the records into objects. Not thread-safe.</remarks>
 /// <param name="format">The line format for records without a format hint.</param>
 /// <seealso href="docs/reference/opentelemetry.md"/>
 internal sealed class RecordLines(LabelSets sets, string format = RecordText.Json) : IDisposable

@@ -17,8 +17,8 @@ internal enum SampleDrop
 
 /// <summary>Converts one scrape to OTLP, as <c>otelcol.receiver.prometheus</c> does. It collects all batches first,
 /// because the samples of a point, and the info series of its resource, can be anywhere in a scrape.</summary>
-/// <remarks>It holds about 150 bytes for each series, of which a scrape has at most
-/// <see cref="TargetSamples.SamplesMax"/>, and as many stale markers.</remarks>
+/// <remarks>The collected scrape takes about 150 bytes for each series. A scrape has at most
+/// <see cref="TargetSamples.SamplesMax"/> series, and at most as many stale markers in addition.</remarks>
 /// <seealso href="docs/reference/components/otelcol.receiver.prometheus.md"/>
 internal sealed class SampleMetrics(SampleFamilies families, ScrapeOrigin? origin, LabelSets sets)
 {

@@ -87,8 +87,9 @@ internal sealed class ScrapeResources(ScrapeOrigin? origin)
         where TKey : notnull =>
         (CollectionsMarshal.GetValueRefOrAddDefault(infos, key, out _) ??= []).Add(sample);
 
-    /// <summary>Copies the labels of info series to the attributes. Stale markers count only if the series has no
-    /// successor, so that the last points of a target have the same resource as its earlier ones.</summary>
+    /// <summary>Copies the labels of info series, such as <c>target_info</c>, to the attributes. Stale markers are
+    /// ignored unless all of the info samples are stale. In that case their labels are used, so that the last points of
+    /// a target have the same resource as its earlier ones.</summary>
     private static void AddInfos(OtlpAttributes attributes, List<Sample>? infos, Predicate<string> isAttribute)
     {
         if (infos is null) return;

@@ -132,8 +132,8 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
 
     public override bool HoldsLines => _hasRest || base.HoldsLines;
 
-    /// <summary>Set by a source, so that a plan can sample its lines and rate limits can pace them. Null inside the
-    /// pipeline.</summary>
+    /// <summary>The source component that sends through this fan-out. A source sets it so that <c>weir config plan</c>
+    /// can sample its lines, and so that its batches are split for rate limits. Null inside the pipeline.</summary>
     internal IComponentHost? Source { get; init; }
 
     /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
@@ -152,7 +152,8 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
     {
         var linesMax = Source is null ? int.MaxValue : GetLinesMax();
         if (linesMax == int.MaxValue) return base.SendAsync(batch, cancel);
-        // A source that stores held lines creates all of its checkpoints, so it splits its batches itself.
+        // Do not split the batch if its source stores the lines that stages hold, as a push receiver does. Each part
+        // needs a checkpoint, and such a source must create all checkpoints itself, so it also splits its own batches.
         var isSplit = batch.Checkpoint?.HeldLines is null && batch.Count > linesMax;
         return isSplit ? SendPartsAsync(batch, cancel) : SendPartAsync(batch, batch.Count >= linesMax, cancel);
     }

@@ -73,8 +73,10 @@ internal sealed class GraphNode(
 
     public IReadOnlyList<string> UnlistedDiscoveries { get; set; } = [];
 
-    /// <summary>Returns the discoveries that a component depends on and that have not listed their targets yet. Call it
-    /// before the plan is evaluated, because a discovery exports before it counts as listed.</summary>
+    /// <summary>Returns the discoveries that a component depends on and that have not listed their targets
+    /// yet.</summary>
+    /// <remarks>Call it before the plan is evaluated. A discovery first exports its targets and then counts as listed,
+    /// so a later call could report it as listed although the evaluation saw its empty initial list.</remarks>
     public static IReadOnlyList<string> FindUnlisted(ComponentPlan plan, Func<string, GraphNode?> find)
     {
         var unlisted = new SortedSet<string>(StringComparer.Ordinal);
@@ -129,7 +131,9 @@ internal sealed class GraphNode(
         if (_health.Current.State is HealthState.Unknown) Report(HealthState.Healthy, "arguments applied");
     }
 
-    /// <summary>Applies the arguments if they have changed. If they cannot work, the previous ones stay.</summary>
+    /// <summary>Applies the arguments if they have changed. An <see cref="IDiscoveryConsumer"/> also gets them again if
+    /// <paramref name="unlisted"/> has changed. If the component rejects them, its previous arguments stay in
+    /// use.</summary>
     /// <param name="unlisted">The discoveries that have not listed their targets yet, from
     /// <see cref="FindUnlisted"/>.</param>
     public async Task UpdateAsync(object options, IReadOnlyList<string> unlisted, CancellationToken cancel)

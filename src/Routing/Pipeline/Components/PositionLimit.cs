@@ -3,8 +3,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>Limits by number how many missing files, containers or pods of a component keep their positions. Age proves
-/// nothing: a disk or an engine may return after any time, and its logs would be sent again. Not thread-safe.</summary>
+/// <summary>Limits how many missing files, containers or pods of a component keep their positions. The limit is a count
+/// and not an age, because a disk or a container engine may return after any time, and logs without a position would be
+/// sent again. Not thread-safe.</summary>
 /// <param name="missingMin">The lowest value of <see cref="MissingMax"/>. Only tests change it.</param>
 /// <seealso href="docs/formats/source-records.md"/>
 internal sealed class PositionLimit(
@@ -17,8 +18,8 @@ internal sealed class PositionLimit(
     private readonly SourceKey _key = new("source peaks", component);
     private long _peak;
 
-    /// <summary>How many missing sources keep their positions. It is at least the most that were ever followed at once,
-    /// because all of those can be on one mount.</summary>
+    /// <summary>How many missing sources keep their positions. It is at least the highest number of sources that were
+    /// ever followed at once, because they can all be on one mount and disappear together.</summary>
     public int MissingMax =>
         (int)Math.Clamp(Math.Max(_peak, positions.Find(_key)?.Offset ?? 0), missingMin, int.MaxValue);
 
@@ -31,7 +32,8 @@ internal sealed class PositionLimit(
         positions.Begin(new SourcePosition(_key, count, "1")).Release();
     }
 
-    /// <summary>How many of the sources that are not followed may lose their positions. While it is 0, nothing needs to
-    /// be examined.</summary>
+    /// <summary>Returns by how many the sources that have a position but are not followed exceed
+    /// <see cref="MissingMax"/>. The caller may remove that many positions. If it is 0, the caller need not check which
+    /// sources still exist.</summary>
     public int CountExcess(int unfollowed) => Math.Max(0, unfollowed - MissingMax);
 }

@@ -6,9 +6,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Pipeline.Components;
 
-/// <summary>Notes the logs of a component that disappeared while Weir could not see them, without evidence of unread
-/// lines. With such evidence, a source counts a loss instead. The note lasts an hour, also across restarts.
-/// Thread-safe.</summary>
+/// <summary>Reports a note when a log of the component disappeared while Weir could not read it, so that lines may have
+/// been missed. If there is evidence of unread lines, the source counts a loss instead of calling this class. The note
+/// lasts an hour, also across restarts. Thread-safe.</summary>
 /// <seealso href="docs/formats/source-records.md"/>
 internal sealed class SourceGaps(string component, ISourcePositions positions, TimeProvider time)
 {
