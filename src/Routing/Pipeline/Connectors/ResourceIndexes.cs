@@ -5,7 +5,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary>Numbers the resources whose span metrics would be one series in Prometheus or Mimir.</summary>
+/// <summary>Gives different indexes to resources whose span metrics would otherwise be one series in Prometheus or
+/// Mimir. The index becomes the attribute <c>resource.index</c>.</summary>
 /// <remarks>Prometheus and Mimir keep only <c>job</c> and <c>instance</c> of a resource, so they cannot tell the
 /// workers of a service apart, or a process from its successor.</remarks>
 /// <param name="countMax">With delta temporality, the maximum number of indexes that are kept from one report to the
@@ -21,8 +22,10 @@ internal sealed class ResourceIndexes(int countMax)
     private readonly Dictionary<SeriesKey, List<ResourceSeries?>> _holders = [];
     private long _idleBefore = long.MinValue;
 
-    /// <summary>Finds the index for a new series. An idle resource that holds it loses its series.</summary>
-    /// <param name="isShared">Whether another resource has or had the same series.</param>
+    /// <summary>Assigns an index to a new series of a resource. If the index is taken over from an idle resource, that
+    /// resource's series is removed.</summary>
+    /// <param name="isShared">Whether a series with the same job, instance, metric and attributes already has an
+    /// index.</param>
     public int Claim(ResourceSeries resource, int metric, UInt128 attributes, out bool isShared)
     {
         var key = new SeriesKey(resource.Target, metric, attributes);

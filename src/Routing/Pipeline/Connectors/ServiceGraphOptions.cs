@@ -22,7 +22,7 @@ public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOpti
     [Argument("dimensions")]
     public IReadOnlyList<string> Dimensions { get; init; } = [];
 
-    /// <summary>Time between two reports; 0 for one after each request with traces, at most one a second.</summary>
+    /// <summary>Time between two reports. 0 is treated as one second.</summary>
     [Argument("metrics_flush_interval")]
     [Wait]
     [Range(Min = "0s")]
@@ -36,10 +36,8 @@ public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOpti
     [Argument("database_name_attribute")]
     public string DatabaseAttribute { get; init; } = "";
 
-    /// <summary>
-    /// Attributes of a client span that identify a service which sends no spans. With an empty list, such requests are
-    /// not counted.
-    /// </summary>
+    /// <summary>Attributes of a client span that name a called service which sends no spans. With an empty list, a
+    /// request is not counted if its client or server sends no span, except for calls to a database.</summary>
     [Argument("virtual_node_peer_attributes")]
     public IReadOnlyList<string> PeerAttributes { get; init; } = ["peer.service", "db.name", "db.system"];
 

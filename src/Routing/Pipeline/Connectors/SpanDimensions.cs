@@ -91,8 +91,11 @@ internal sealed class SpanDimensions
             new Dimension(Encoding.UTF8.GetBytes(one.Name), ValueOf(one.Default), one.CompileGlob())),
     ];
 
-    /// <returns>The pair with the smallest name after <paramref name="after"/>, among <paramref name="next"/> and the
-    /// attributes that match the glob.</returns>
+    /// <summary>One step of listing the attributes that match a glob in the order of their names.</summary>
+    /// <param name="next">The best candidate found so far, as an encoded key-value pair. May be empty.</param>
+    /// <returns>The owner's matching attribute with the smallest name greater than <paramref name="after"/>, as an
+    /// encoded key-value pair. If there is none, or if <paramref name="next"/> sorts no later, returns
+    /// <paramref name="next"/>.</returns>
     private static ReadOnlySpan<byte> FindNext(
         ReadOnlySpan<byte> owner, int field, GoRegex glob, ReadOnlySpan<byte> after, ReadOnlySpan<byte> next)
     {

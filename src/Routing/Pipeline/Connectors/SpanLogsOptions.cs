@@ -36,7 +36,8 @@ public sealed record SpanLogsOptions
     [Argument("event_attributes")]
     public IReadOnlyList<string> EventAttributes { get; init; } = [];
 
-    /// <summary>Keys to also add as attributes of the record.</summary>
+    /// <summary>Keys of the record's logfmt body, such as <c>svc</c>, that are also added as attributes of the
+    /// record.</summary>
     [Argument("labels")]
     public IReadOnlyList<string> Labels { get; init; } = [];
 

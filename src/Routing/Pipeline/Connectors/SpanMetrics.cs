@@ -29,7 +29,8 @@ internal sealed class SpanMetrics : ITraceMetrics
     private readonly MetricPoints[] _points;
     private readonly MetricRequests _requests;
     private readonly Dictionary<UInt128, ResourceSeries> _resources = [];
-    private readonly Dictionary<UInt128, long> _ends = []; // end times of the last deltas, by resource and attributes
+    // The end time of each series' last delta, by resource and attributes.
+    private readonly Dictionary<UInt128, long> _ends = [];
     private readonly ResourceIndexes _indexes = new(SeriesMax);
     private readonly PointValue _emptyHistogram;
     private long _reportedAt = long.MinValue;
@@ -159,8 +160,8 @@ internal sealed class SpanMetrics : ITraceMetrics
         // A delta starts where the previous delta of its series ended.
         if (_isDelta) return new(indexed, CreateValue(metric), _ends.GetValueOrDefault(resource.Key + key, now));
 
-        // Start at least 1 ms after the last report, which may have included a predecessor of this series. Prometheus
-        // keeps only one sample of a series per millisecond.
+        // Start at least 1 ms after the last report. That report may have included an earlier series with the same
+        // labels, and Prometheus keeps only one sample of a series per millisecond.
         var start = Math.Max(now, _reportedAt + UnixNanoseconds.PerMillisecond);
         return new(indexed, CreateValue(metric), start, isShared ? _emptyHistogram : null);
     }

@@ -17,10 +17,8 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     [Argument("aggregation_temporality")]
     public SpanMetricsTemporality Temporality { get; init; } = SpanMetricsTemporality.Cumulative;
 
-    /// <summary>
-    /// Maximum series per metric and resource. Further series are aggregated into one with the attribute
-    /// <c>otel.metric.overflow</c>. 0 for no limit.
-    /// </summary>
+    /// <summary>Maximum series per metric and resource. Further series are aggregated into one with the attribute
+    /// <c>otel.metric.overflow</c>. With 0, only the component's overall limit of 100,000 series applies.</summary>
     [Argument("aggregation_cardinality_limit")]
     [Range(Min = "0")]
     public int SeriesMax { get; init; }
@@ -58,9 +56,8 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     [Argument("resource_metrics_key_attributes")]
     public IReadOnlyList<string> ResourceKeys { get; init; } = [];
 
-    /// <summary>
-    /// With <c>DELTA</c>: number of series per metric whose last timestamp is cached as the start of the next report.
-    /// </summary>
+    /// <summary>With <c>DELTA</c>: maximum number of cached timestamps, for all metrics together. Each is the end of a
+    /// series' last data point, and becomes the start of its next one.</summary>
     [Argument("metric_timestamp_cache_size")]
     [Range(Min = "1"), Clamped]
     public int TimestampsMax { get; init; } = 1000;

@@ -29,8 +29,8 @@ public interface ITraceMetricsOptions<in TSelf>
 
     TelemetryOutputOptions Output { get; }
 
-    /// <summary>Whether the other options aggregate in the same way, so that the current values can be kept across a
-    /// reload.</summary>
+    /// <summary>Whether <paramref name="others"/> aggregates spans in the same way as these options, so that the values
+    /// aggregated so far can be kept across a reload.</summary>
     bool CountAs(TSelf others);
 
     ITraceMetrics Create();

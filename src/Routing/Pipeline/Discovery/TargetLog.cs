@@ -35,7 +35,8 @@ internal sealed class TargetLog(IProcessLog log, string component)
     public void NoteRelabeled(IEnumerable<string> kept, IEnumerable<string> all) =>
         Update(kept.Select(name => (name, Kept)).Concat(all.Select(name => (name, Dropped))));
 
-    /// <param name="targets">Enumerated only at the debug level. The first entry with a name counts.</param>
+    /// <param name="targets">The current targets, each with its log message. If a name occurs several times, its first
+    /// message is used. Enumerated only if debug logging is enabled.</param>
     private void Update(IEnumerable<(string Name, string Message)> targets)
     {
         if (!log.IsEnabled(LogSeverity.Debug))

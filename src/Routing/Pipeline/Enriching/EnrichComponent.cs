@@ -19,7 +19,8 @@ public sealed record EnrichOptions : IValidated
     [Argument("target_match_label", Required = true)]
     public string TargetMatchLabel { get; init; } = "";
 
-    /// <summary>Label of the entry that is compared. When it is empty, the one with the same name.</summary>
+    /// <summary>Label of the entry that is compared with <c>target_match_label</c>. When it is empty, the label with
+    /// the same name.</summary>
     [Argument("logs_match_label")]
     public string LogsMatchLabel { get; init; } = "";
 

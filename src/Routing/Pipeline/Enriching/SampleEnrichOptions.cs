@@ -15,10 +15,8 @@ public sealed record SampleEnrichOptions : IValidated
     [Argument("targets", Required = true)]
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
 
-    /// <summary>
-    /// Labels of a target, each with the label of the sample that must have the same value. When it is set, the next
-    /// two arguments are ignored.
-    /// </summary>
+    /// <summary>Maps labels of a target to the labels of the sample that must have the same values. When it is set,
+    /// <c>target_match_label</c> and <c>metrics_match_label</c> are ignored.</summary>
     [Argument("target_to_metric_match")]
     public IReadOnlyDictionary<string, string> TargetToMetricMatch { get; init; } = new Dictionary<string, string>();
 

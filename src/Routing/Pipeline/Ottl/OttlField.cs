@@ -11,10 +11,12 @@ internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
     public const int Gauge = 5; // the field number of a metric's gauge
     public const int Sum = 7; // the field number of a metric's sum
 
-    /// <summary>For <see cref="Within"/>: the message that holds a metric's points.</summary>
+    /// <summary>A special value of <see cref="Within"/>: the field is in the message that holds a metric's points, such
+    /// as its <c>Sum</c> or <c>Histogram</c>.</summary>
     public const int OfPoints = -1;
 
-    /// <summary>For <see cref="Within"/>: the message that groups a resource or scope with its records.</summary>
+    /// <summary>A special value of <see cref="Within"/>: the field is in the message that groups a resource or scope
+    /// with its records, such as <c>ResourceLogs</c> or <c>ScopeLogs</c>.</summary>
     public const int OfRecords = -2;
 
     private const int Histogram = 9;

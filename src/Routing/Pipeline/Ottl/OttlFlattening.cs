@@ -35,8 +35,9 @@ internal sealed class OttlFlattening(long depthMax, bool numbersConflicts)
         else Put(key, value);
     }
 
-    /// <summary>Flattens a list. If conflicts are numbered, its scalar elements count as conflicts, and get the keys
-    /// <c>l</c>, <c>l.0</c>, and so on.</summary>
+    /// <summary>Flattens a list. With <c>resolve_conflicts</c>, all scalar elements are stored under the list's own
+    /// key, and so conflict with each other: the elements of a list <c>a</c> get the keys <c>a</c>, <c>a.0</c>,
+    /// <c>a.1</c>, and so on.</summary>
     private void AddList(string key, List<object?> list, long depth)
     {
         for (var i = 0; i < list.Count; i++)

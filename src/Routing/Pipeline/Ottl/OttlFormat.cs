@@ -66,7 +66,8 @@ internal static class OttlFormat
             plain.Append(letter);
         }
 
-        // Without indexes, surplus values are passed on, so that they are reported in the result.
+        // If the format has no argument indexes, unused values are passed to the formatter too, which reports them in
+        // its result.
         if (plain.Length == format.Length) ordered.AddRange(values.Skip(ordered.Count));
         return (plain.ToString(), ordered);
     }

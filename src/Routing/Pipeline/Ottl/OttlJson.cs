@@ -40,7 +40,7 @@ internal static class OttlJson
     }
 
     /// <summary>Converts a value to text for the functions that accept any type as a string: <c>String</c>,
-    /// <c>Concat</c> and <c>IsMatch</c>.</summary>
+    /// <c>Concat</c>, <c>IsMatch</c> and <c>IsValidLuhn</c>.</summary>
     /// <returns>Null for nil.</returns>
     public static string? ToText(object? value) => value switch
     {

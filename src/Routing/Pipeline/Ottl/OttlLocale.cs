@@ -3,9 +3,9 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>The names of months and weekdays in a language, for <c>Time</c>.</summary>
-/// <remarks>Any long enough prefix of a name counts as its abbreviation. Other spellings follow the name after a
-/// <c>|</c>.</remarks>
+/// <summary>The names of months and weekdays in a language, for the OTTL function <c>Time</c>.</summary>
+/// <remarks>Names are separated by spaces, and alternative spellings by <c>|</c>, as in <c>januar|jänner</c>. Any
+/// prefix of a name counts as its abbreviation if it has at least 3 letters for a month, or 2 for a weekday.</remarks>
 internal sealed class OttlLocale(string months, string weekdays)
 {
     private const int MonthLettersMin = 3;

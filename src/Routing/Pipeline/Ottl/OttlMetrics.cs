@@ -42,7 +42,8 @@ internal static class OttlMetrics
         return null;
     }
 
-    /// <summary>Whether a point has the attribute, with the value where one is given.</summary>
+    /// <summary>Whether any data point of the metric has the attribute. If the call also gives a value, the attribute
+    /// must have that value.</summary>
     private static object? HasAttribute(OttlRecord record, object?[] values)
     {
         if (record.PointsField == 0) return false;

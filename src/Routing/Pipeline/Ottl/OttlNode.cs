@@ -18,7 +18,8 @@ internal sealed class OttlNode(Func<OttlRecord, object?> get, Func<OttlRecord, o
     /// <summary>The elements, if the node is a list literal.</summary>
     public IReadOnlyList<OttlNode>? Elements { get; init; }
 
-    /// <summary>For a decoded text: a node that returns its raw bytes, which need not be UTF-8.</summary>
+    /// <summary>If this node is a call of a function that decodes bytes to a string, such as <c>Base64Decode</c>: a
+    /// node that returns the raw bytes instead, which need not be UTF-8. Otherwise null.</summary>
     public OttlNode? Bytes { get; init; }
 
     public static OttlNode Of(object? constant) => new(_ => constant) { Constant = constant, IsConstant = true };
@@ -31,8 +32,8 @@ internal sealed class OttlNode(Func<OttlRecord, object?> get, Func<OttlRecord, o
     public OttlNode Fold(IEnumerable<OttlNode> parts) =>
         parts.All(part => part.IsConstant) && Get(new OttlRecord()) is var value and not OttlFault ? Of(value) : this;
 
-    /// <summary>Returns a node that applies <paramref name="step"/> to this node's value. Faults skip the step, and
-    /// writes go to the same place.</summary>
+    /// <summary>Returns a node that applies <paramref name="step"/> to this node's value. A fault is returned without
+    /// calling the step. Assigning to the new node assigns to this one.</summary>
     public OttlNode Then(Func<object?, object?> step) =>
         new(record => get(record) switch { OttlFault fault => fault, var value => step(value) }, set);
 }

@@ -43,7 +43,8 @@ internal static class OttlReplacements
                 ? parts : new OttlFault("the format needs one %s, and no other %")).Or("%s"),
     ];
 
-    /// <returns>The new text, or a fault; null where nothing changes.</returns>
+    /// <returns>The new text, or a fault. Null if the text is unchanged and the editor has no <c>function</c>
+    /// argument.</returns>
     private static object? Replace(string text, object?[] values)
     {
         var (pattern, replacement) = ((GoRegex)values[^4]!, (GoReplacement)values[^3]!);

@@ -103,8 +103,9 @@ internal static class OttlSpanName
         return second.Length == 0 ? first : first + between + second;
     }
 
-    /// <param name="older">The attribute's name from before the conventions were stable, which is used as a
-    /// fallback.</param>
+    /// <summary>Returns an attribute of the span as text.</summary>
+    /// <param name="older">A second attribute that is used if the first is missing. Usually it is the attribute's name
+    /// in older versions of the conventions.</param>
     /// <returns>Empty if the span has neither attribute.</returns>
     private static string Text(OtlpAttributes span, string name, string older = "")
     {

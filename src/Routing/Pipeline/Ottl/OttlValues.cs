@@ -10,7 +10,8 @@ internal sealed record OttlFault(string Text);
 /// <summary>The time between two times.</summary>
 internal readonly record struct OttlDuration(long Nanoseconds);
 
-/// <summary>Events, links, points, exemplars or quantiles: statements can only count them.</summary>
+/// <summary>The OTTL value of a list of span events, links, data points, exemplars or quantiles. It holds only the
+/// length, because statements can only count these items.</summary>
 internal readonly record struct OttlParts(int Count);
 
 /// <summary>The values of OTTL: those of <see cref="OtlpValue"/>, <see cref="OttlTime"/>, <see cref="OttlDuration"/>
@@ -18,8 +19,8 @@ internal readonly record struct OttlParts(int Count);
 /// <remarks>Lists and maps must not be changed in place, because constants and the cache share them.</remarks>
 internal static class OttlValues
 {
-    /// <summary>The maximum nesting depth of protobuf messages within a value. The deepest attribute, that of a point,
-    /// is already 8 levels down.</summary>
+    /// <summary>The maximum nesting depth of protobuf messages within a value. It is 8 less than the limit for a
+    /// request, because the deepest attribute value, that of a data point, is already nested 8 levels deep.</summary>
     public const int MessagesMax = ExportRequest.DepthMax - 8;
 
     public const int MessagesOfMap = 3; // protobuf nesting levels of one map: the map, a pair and its value

@@ -7,13 +7,15 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>The lines that stages hold for a source that cannot read them again. They are stored with each position of
-/// the source, so that it can acknowledge them at once.</summary>
+/// <summary>The lines that stages such as <c>stage.multiline</c> hold for a source that cannot read them again, such as
+/// a push receiver. The lines are stored in the spool with each position of the source, so that the source can
+/// acknowledge them while they are still held.</summary>
 /// <remarks>
 /// The source works in steps: it sends a batch, or releases lines, and then calls <see cref="EndStep"/>. The checkpoint
-/// of a step covers the lines that left the stages and the lines that stayed, so a line is always in exactly one of the
-/// two. After a restart, standby inlets hold the stored lines until the source's own inlets take them over with their
-/// first batch. Only the source's loop uses this type.
+/// of a step covers both the lines that left the stages and the lines that are still held, so each line is always
+/// either sent on or stored as held, never both.
+/// After a restart, this class opens temporary inlets (standby inlets) that put the stored lines back into their
+/// stages. The source's own inlets take the lines over with their first batch. Only the source's loop uses this type.
 /// </remarks>
 /// <param name="graph">The configured components; null if they are unknown.</param>
 /// <seealso href="docs/formats/held-lines.md"/>
@@ -30,9 +32,10 @@ internal sealed class HeldLines(
     private readonly List<(HolderKey Holder, byte[] Record)> _unclaimed = [];
     private SourcePosition _position = new(source, 0, "");
     private Checkpoint? _step;
-    private bool _isChanged; // this step has changed the held lines, and holds its checkpoint
+    // Whether the current step has changed the held lines and has a reference to its checkpoint.
+    private bool _isChanged;
     private bool _isInStandby;
-    private int? _standbyRoute; // the HolderKey.Route of the standby inlet that is being opened
+    private int? _standbyRoute; // the HolderKey.Route for the temporary inlet that is being opened to restore lines
     private volatile bool _isInDoubt;
 
     /// <summary>The last position, with the lines that were held at that point.</summary>
@@ -45,8 +48,8 @@ internal sealed class HeldLines(
     /// position.</summary>
     public bool IsInDoubt => _isInDoubt;
 
-    /// <summary>Set while senders wait for Weir's response. Their silence must then not make held lines time
-    /// out.</summary>
+    /// <summary>Whether the source's clients are waiting for Weir to acknowledge a push. They may send nothing
+    /// meanwhile, so this time must not count towards the timeout of held lines.</summary>
     public bool IsBlocked { get; set; }
 
     public bool IsOverLimit => _isChanged && _holders.Sum(one => one.Records.Sum(record => record.Length)) > BytesMax;
@@ -93,8 +96,9 @@ internal sealed class HeldLines(
         (_step, _isChanged) = (null, false);
     }
 
-    /// <summary>Puts stored lines back into the pipeline through standby inlets, which stand in for the source's own
-    /// inlets after a restart, and releases their lines that are due.</summary>
+    /// <summary>Puts stored lines that no inlet holds, as after a restart, back into their stages, and releases those
+    /// that are due. It opens temporary inlets (standby inlets) for this, because the source's own inlets restore lines
+    /// only with their first batch.</summary>
     public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {
         if (_unclaimed.Count + _standby.Count == 0) return;
@@ -159,7 +163,8 @@ internal sealed class HeldLines(
         return true;
     }
 
-    /// <summary>The checkpoint of this step, retained for a batch of released lines.</summary>
+    /// <summary>Returns the current step's checkpoint with an added reference, for a batch of released lines. Begins a
+    /// step if none is in progress.</summary>
     public Checkpoint RetainStep()
     {
         Change();
@@ -167,7 +172,7 @@ internal sealed class HeldLines(
         return _step;
     }
 
-    /// <summary>Clears the stages. Stored lines stay stored.</summary>
+    /// <summary>Makes all inlets forget their held lines. The copies in the spool are kept.</summary>
     public void Dispose()
     {
         foreach (var holder in _holders) holder.Forget();
@@ -194,7 +199,8 @@ internal sealed class HeldLines(
 
     private async ValueTask RecoverAsync(IReadOnlyList<ConfiguredComponent> components, CancellationToken cancel)
     {
-        // Go upstream first, so that each standby inlet also restores the components downstream of it.
+        // Restore upstream components first. The inlet that is opened for one of them also restores the held lines of
+        // the components downstream.
         for (var i = components.Count - 1; i >= 0; i--)
         {
             if (components[i].Component is not ProcessComponent process) continue;

@@ -4,8 +4,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>Finds the receivers that get the lines of a source first: its <c>forward_to</c>, or, for OpenTelemetry,
-/// that of the <c>otelcol.exporter.loki</c> components downstream.</summary>
+/// <summary>Finds the first log receivers in a source's pipeline. These are the receivers in the source's
+/// <c>forward_to</c>. For an OpenTelemetry source, they are those in the <c>forward_to</c> of the
+/// <c>otelcol.exporter.loki</c> components downstream.</summary>
 internal static class LineEntrances
 {
     public static IReadOnlyList<ILogsReceiver> Find(string source, IReadOnlyList<ConfiguredComponent> graph)

@@ -10,8 +10,8 @@ namespace Weir.Routing.Pipeline.Process;
 internal sealed class OrphanedLines(
     Graph graph, ISourcePositions positions, LabelSets labels, NodeEvents events, TimeProvider time)
 {
-    /// <summary>The time limit for one attempt. Reloads wait for an attempt, so backpressure must not prolong
-    /// it.</summary>
+    /// <summary>The time limit for one attempt to release the lines. A reload waits until the attempt has ended, so
+    /// backpressure must not block the attempt indefinitely.</summary>
     private static readonly TimeSpan AttemptMax = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(30);

@@ -30,8 +30,9 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     /// <summary>Samples lines as they arrive, before any stage.</summary>
     public LineSampler Incoming { get; } = new();
 
-    /// <summary>Creates the random generator for the stages. A plan uses a fixed seed, so that an unchanged
-    /// <c>stage.sampling</c> keeps the same lines in both of its runs.</summary>
+    /// <summary>Creates the random generator for the stages. <c>weir config plan</c> replays lines through the old and
+    /// the new configuration. It uses a fixed seed, so that an unchanged <c>stage.sampling</c> keeps the same lines in
+    /// both.</summary>
     internal Func<Random> CreateRandom { get; init; } = () => new Random();
 
     private FileUpdates<MaxMindDatabase> Updates => field ??= new(Time, faults => Report(ref _fileFaults, faults));
@@ -51,8 +52,8 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     /// <summary>Runs an entry through the stages, and returns its state after each. The entry is not forwarded or
     /// counted.</summary>
     /// <param name="stages">The stages to run, or null for the component's own.</param>
-    /// <param name="isTrusted">Whether the stages come from the configuration. Templates in other stages cannot read
-    /// the environment, which may hold credentials.</param>
+    /// <param name="isTrusted">Whether the stages come from the node's configuration. If false, their templates cannot
+    /// read environment variables, which may hold credentials.</param>
     /// <exception cref="ComponentException">A stage's arguments cannot work.</exception>
     public IReadOnlyList<StageStep> Trace(
         TracedEntry entry, IReadOnlyList<IStageOptions>? stages, bool isTrusted = true)
@@ -112,7 +113,8 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Replaces one part of the component's faults.</summary>
+    /// <summary>Replaces one of the component's lists of faults (about files, or about lines), and reports all its
+    /// faults to the host.</summary>
     private void Report(ref IReadOnlyList<Fault> part, IReadOnlyList<Fault> faults)
     {
         lock (_reporting)
@@ -130,8 +132,9 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
         Updates.Follow(compiler.Databases.Files);
     }
 
-    /// <summary>The arguments of the components that lines pass between these receivers and the destinations. The
-    /// graph keeps the object while they do not change.</summary>
+    /// <summary>Lists the options objects of these receivers and of the log receivers downstream of them. The graph
+    /// keeps the same object while a component's arguments are unchanged, so comparing references shows whether a
+    /// component has changed.</summary>
     private List<object> ListDownstream(IReadOnlyList<ILogsReceiver> receivers)
     {
         var graph = Host.ListConfigured() ?? [];

@@ -8,10 +8,12 @@ namespace Weir.Routing.Pipeline.Process;
 
 /// <summary>The inlet of one source into a <c>loki.process</c>. It runs the stages with this source's state, and sends
 /// the result to the receivers.</summary>
-/// <remarks>Held lines survive a restart in one of two ways. For a source that can read them again, its position stays
-/// before them. For any other, they are stored with its position (<see cref="HeldLines"/>). Lines that have
-/// neither are counted as a loss when the inlet is closed, however its source has ended.</remarks>
-/// <param name="pipeline">Read at each call; a changed one replaces this source's instance.</param>
+/// <remarks>Held lines survive a restart in one of two ways. If the source can read them again, its position stays
+/// before them. Otherwise they are stored with its position (<see cref="HeldLines"/>). If the source supports neither,
+/// the lines that are still held when the inlet is closed are counted as lost, regardless of why the source
+/// ended.</remarks>
+/// <param name="pipeline">Returns the component's current pipeline. When a reload has replaced it, the inlet creates a
+/// new instance of the stages.</param>
 public sealed class ProcessInlet(
     Func<CompiledPipeline> pipeline, ILogsInlet next, LineSampler sampler, TimeProvider time) : ILogsInlet
 {
@@ -23,8 +25,8 @@ public sealed class ProcessInlet(
     private CompiledPipeline? _compiled;
     private PipelineInstance? _instance;
 
-    // The last checkpoint that was held back. Lines that are released without a batch from the source get a checkpoint
-    // that continues from it.
+    // The last checkpoint whose position was moved back to before the held lines. When lines are released without a
+    // batch from the source, their checkpoint is derived from this one.
     private Checkpoint? _held;
 
     // Taken from the source's last batch, and reused for released lines, which come from the same source.
@@ -192,7 +194,8 @@ public sealed class ProcessInlet(
         var isDownstreamKept = compiled.DownstreamVersion == _compiled!.DownstreamVersion;
         if (stages.TryTakeOver(previous, isDownstreamKept, _silence.Now)) return true;
         if (isDownstreamKept) return false;
-        // A stage, such as a redaction, may have moved here from downstream.
+        // A downstream component has changed too, so a stage such as a redaction may have moved from there into this
+        // pipeline. The held lines pass all stages again, so that they cannot miss it.
         LogRestarted(stages.Restart(previous));
         return true;
     }

@@ -2,8 +2,9 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>The clock by which the held lines of one source time out. It runs between the source's calls, and stops
-/// while Weir itself is delayed by scheduling, the CPU or backpressure.</summary>
+/// <summary>The clock by which the held lines of one source time out. It measures how long the source has been silent:
+/// it advances during the gaps between the source's calls to its inlet, but not while Weir itself is delayed by
+/// scheduling, the CPU or backpressure. A source that is never idle advances it a little with each line.</summary>
 /// <remarks>All times are nanoseconds, and <c>elapsed</c> is a reading of the monotonic clock.</remarks>
 internal sealed class SilenceClock
 {
@@ -11,8 +12,9 @@ internal sealed class SilenceClock
     /// gap means that it was delayed, and input may have been waiting.</summary>
     private const long GapMax = UnixNanoseconds.PerSecond * 5 / 4;
 
-    /// <summary>The most time that one line adds to the clock while the source is never idle. So 30,000 lines of other
-    /// streams end a wait of 3 s, however long backpressure delays them.</summary>
+    /// <summary>The most that one line advances the clock while the source is never idle: 0.1 ms. A held line with a
+    /// timeout of 3 s therefore times out after 30,000 lines of other streams, however long backpressure delays those
+    /// lines.</summary>
     private const long LineTimeMax = UnixNanoseconds.PerSecond / 10_000;
 
     private long _batchAt;

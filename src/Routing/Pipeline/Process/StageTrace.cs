@@ -86,7 +86,8 @@ public sealed class StageTrace
         _since = _time.GetTimestamp();
     }
 
-    /// <summary>The reason under which the stage has just counted the line; "" for none.</summary>
+    /// <summary>Returns the reason label of the counter's series that has increased since the last call, which tells
+    /// why the stage dropped the line or failed on it. Returns "" if no series has increased.</summary>
     private string ReasonOf(MetricFamily counter)
     {
         foreach (var series in counter.Series)

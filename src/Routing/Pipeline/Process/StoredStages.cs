@@ -46,9 +46,11 @@ internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, 
         return Prepend(displaced);
     }
 
-    /// <summary>At a reload, takes over the entries of the previous pipeline, if each of them then passes exactly the
-    /// old stages or exactly the new ones.</summary>
+    /// <summary>At a reload, moves the held entries of the previous pipeline into the matching stages of this one. A
+    /// stage matches if the stages before it are unchanged, or if the stages after it and the downstream components are
+    /// unchanged. Each entry then passes either exactly the new stages or exactly the old ones.</summary>
     /// <param name="isDownstreamKept">Whether the components downstream still have their old stages.</param>
+    /// <returns>False, with nothing moved, if a stage that holds entries has no match of its own.</returns>
     public bool TryTakeOver(StoredStages previous, bool isDownstreamKept, long silence)
     {
         var moves = new List<(HoldingPlace From, HoldingPlace To)>();
@@ -76,8 +78,9 @@ internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, 
         return entries.Count;
     }
 
-    /// <summary>Copies entries by encoding and decoding them. The stored form refers to extracted values by name, which
-    /// is needed because another pipeline has other slots.</summary>
+    /// <summary>Copies the entries that a stage holds, by encoding and decoding them. The encoded form identifies
+    /// extracted values by name, which is needed because another pipeline stores them under other indexes
+    /// (slots).</summary>
     private List<HeldEntry> Copy(HoldingPlace place)
     {
         var entries = new List<HeldEntry>();

@@ -53,7 +53,8 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("action", Required = true)]
     public AttributeAction Action { get; init; }
 
-    /// <summary>A string, number, boolean or list.</summary>
+    /// <summary>Value that <c>insert</c>, <c>update</c> and <c>upsert</c> write: a string, number, boolean or
+    /// list.</summary>
     [Argument("value")]
     public Value? Value { get; init; }
 
@@ -61,7 +62,8 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
-    /// <summary>Has no effect: it is rejected, because attributes from request headers are not supported.</summary>
+    /// <summary>Has no effect: attributes from request headers are not supported, so setting this argument is a
+    /// configuration error.</summary>
     [Argument("from_context")]
     public string FromContext { get; init; } = "";
 
@@ -71,7 +73,8 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("pattern")]
     public string Pattern { get; init; } = "";
 
-    /// <summary><c>int</c>, <c>double</c> or <c>string</c>.</summary>
+    /// <summary>Type that <c>convert</c> converts the attribute to: <c>int</c>, <c>double</c> or
+    /// <c>string</c>.</summary>
     [Argument("converted_type")]
     public string ConvertedType { get; init; } = "";
 
@@ -201,7 +204,7 @@ public sealed record RegexpCacheOptions
 /// <summary>Block <c>log_severity</c>.</summary>
 public sealed record MatchedSeverityOptions : IValidated
 {
-    /// <summary><c>INFO</c>, <c>WARN2</c> and so on.</summary>
+    /// <summary>Lowest severity that matches, such as <c>INFO</c> or <c>WARN2</c>.</summary>
     [Argument("min", Required = true)]
     public string Min { get; init; } = "";
 

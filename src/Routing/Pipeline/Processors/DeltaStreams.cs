@@ -6,7 +6,8 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary>The points that were dropped from a request, with one metric's name for each reason.</summary>
+/// <summary>The numbers of data points that were dropped from a request, because they were out of order or over a
+/// limit. For each reason, it also names the first affected metric.</summary>
 /// <param name="Streams">The number of streams that are tracked.</param>
 internal record struct DeltaResult(
     int OutOfOrder, string? OutOfOrderMetric, int OverLimit, string? OverLimitMetric, int Streams);

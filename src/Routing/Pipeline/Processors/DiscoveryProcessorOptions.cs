@@ -15,14 +15,14 @@ public sealed record DiscoveryProcessorOptions : IProcessorOptions, IValidated
     [Argument("targets", Required = true)]
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
 
-    /// <summary><c>upsert</c>, <c>insert</c> or <c>update</c>.</summary>
+    /// <summary>How a label is written: <c>insert</c> only adds missing attributes, <c>update</c> only replaces
+    /// existing ones, and <c>upsert</c> does both.</summary>
     [Argument("operation_type")]
     public AttributeAction Operation { get; init; } = AttributeAction.Upsert;
 
-    /// <summary>
-    /// Attributes that may hold the address. <c>hostname</c> is <c>host.name</c> if that is an address,
-    /// <c>connection</c> the address of the sender. The first one present is used.
-    /// </summary>
+    /// <summary>Resource attributes that may hold the address of the target. The first one present is used. Two names
+    /// are special: <c>hostname</c> stands for <c>host.name</c> if that is an IP address, and <c>connection</c> for the
+    /// address of the sender.</summary>
     [Argument("pod_associations")]
     public IReadOnlyList<string> Associations { get; init; } =
         ["ip", "net.host.ip", "k8s.pod.ip", "hostname", "connection"];

@@ -94,8 +94,8 @@ public sealed class ProcessorComponent<TOptions>(IComponentHost host) : Componen
             {
                 var removed = step.Apply(batch, owner._faults);
                 owner.Events.Ledger.Dropped(batch, owner.Id, "", "processor", removed, 0);
-                // An emptied batch must still be sent if a later stage holds lines, because that stage has to hold back
-                // each checkpoint.
+                // An emptied batch must still be sent if a later stage holds lines, because that stage has to move the
+                // position of each checkpoint back to before those lines.
                 if (removed > 0 && batch.Count == 0 && !_next.HoldsLines)
                 {
                     batch.Dispose();

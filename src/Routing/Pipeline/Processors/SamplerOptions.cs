@@ -51,14 +51,13 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
     [Argument("attribute_source")]
     public SampledAttribute AttributeSource { get; init; }
 
-    /// <summary>Log attribute to hash if a record has no trace ID, or always with <c>record</c>.</summary>
+    /// <summary>Log attribute whose value is hashed to sample a record that has no trace ID. If <c>attribute_source</c>
+    /// is <c>record</c>, it is used for all log records.</summary>
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
-    /// <summary>
-    /// Log attribute that overrides the percentage. Spans use <c>sampling.priority</c>: 0 drops them, and a higher
-    /// value keeps them.
-    /// </summary>
+    /// <summary>Log attribute whose numeric value overrides the percentage for its record. Spans always use the
+    /// attribute <c>sampling.priority</c> instead: 0 drops the span, and a higher value keeps it.</summary>
     [Argument("sampling_priority")]
     public string PriorityAttribute { get; init; } = "";
 
@@ -66,7 +65,8 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
     [Argument("fail_closed")]
     public bool FailsClosed { get; init; } = true;
 
-    /// <summary>Accepted for compatibility: shares are exact.</summary>
+    /// <summary>Accepted for compatibility: Weir does not round the sampling percentage to a number of
+    /// digits.</summary>
     [Argument("sampling_precision")]
     public int Precision { get; init; } = 4;
 

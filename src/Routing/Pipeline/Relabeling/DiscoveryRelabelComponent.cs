@@ -84,9 +84,10 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
         }
     }
 
-    /// <summary>Creates the fault for rules that drop all targets. Scrapes usually select pods or containers by an
-    /// annotation, which many nodes have none of. So this is a warning only if another kind of source, such as a log
-    /// source, is left without targets.</summary>
+    /// <summary>Creates the fault for rules that drop all targets. It is only a note if all sources that use this
+    /// component are <c>prometheus.scrape</c> components: they usually select pods or containers by an annotation, and
+    /// many nodes have no such target. If another kind of source, such as a log source, is left without targets, it is
+    /// a warning.</summary>
     private Fault CreateAllDropped()
     {
         var fault = DiscoveryFaults.AllDropped.Create().With("targets", _targets);

@@ -9,7 +9,8 @@ namespace Weir.Routing.Pipeline.Sampling;
 /// <summary><c>latency</c> samples by trace duration, from the earliest start to the latest end.</summary>
 public sealed record LatencyPolicyOptions
 {
-    /// <summary>Minimum duration, in milliseconds.</summary>
+    /// <summary>Minimum duration, in milliseconds. If <c>upper_threshold_ms</c> is set, a trace must last longer than
+    /// this minimum.</summary>
     [Argument("threshold_ms", Required = true)]
     public long MillisecondsMin { get; init; }
 
@@ -45,7 +46,8 @@ public sealed record ProbabilisticPolicyOptions
     [Argument("sampling_percentage", Required = true)]
     public double Percentage { get; init; }
 
-    /// <summary>Hash salt. Collectors with the same salt sample the same traces, so use one per layer.</summary>
+    /// <summary>Hash salt. Collectors with the same salt sample the same traces. If traces pass several layers of
+    /// collectors, use a different salt for each layer.</summary>
     [Argument("hash_salt")]
     public string Salt { get; init; } = "";
 }
@@ -53,7 +55,7 @@ public sealed record ProbabilisticPolicyOptions
 /// <summary><c>status_code</c> samples by the status of spans.</summary>
 public sealed record StatusCodeOptions : IValidated
 {
-    /// <summary><c>OK</c>, <c>ERROR</c> and <c>UNSET</c>.</summary>
+    /// <summary>Span statuses to match: any of <c>OK</c>, <c>ERROR</c> and <c>UNSET</c>.</summary>
     [Argument("status_codes", Required = true)]
     public IReadOnlyList<string> Codes { get; init; } = [];
 
@@ -80,7 +82,8 @@ public sealed record StringAttributeOptions : IValidated
     [Argument("enabled_regex_matching")]
     public bool ArePatterns { get; init; }
 
-    /// <summary>Has no effect: a trace is tested only until one of its spans matches.</summary>
+    /// <summary>Has no effect: Weir does not cache the results of regular expressions. It tests the spans of a trace
+    /// only until one of them matches.</summary>
     [Argument("cache_max_size")]
     public long CacheMax { get; init; }
 

@@ -26,7 +26,8 @@ internal enum TraceVote : byte
     No,
     Yes,
 
-    /// <summary>An inverted policy rejects the trace. No other policy can overrule this.</summary>
+    /// <summary>A policy with <c>invert_match</c> has found its attribute, and rejects the trace. Other policies cannot
+    /// overrule this, unless <c>sample_on_first_match</c> is set and an earlier policy has sampled the trace.</summary>
     InvertedNo,
 
     /// <summary>An inverted policy accepts the trace. This counts only if no other policy votes no.</summary>

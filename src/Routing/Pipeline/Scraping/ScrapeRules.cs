@@ -21,15 +21,17 @@ public sealed record ScrapeRules
     /// <summary>Whether series get <c>__type__</c> and <c>__unit__</c>.</summary>
     public bool AddsTypeAndUnit { get; init; }
 
-    /// <summary>Counters that started after this time get a zero sample at their start time. In milliseconds since the
-    /// Unix epoch. For older counters, newer samples may have been sent already.</summary>
+    /// <summary>Counters that started after this time, in milliseconds since the Unix epoch, get a zero sample at their
+    /// start time. Older counters get none, because later samples of theirs may already have been sent, and the zero
+    /// would be out of order.</summary>
     public long StartsAfter { get; init; } = long.MaxValue;
 
     /// <summary>Rules that change or drop scraped series before the limits are checked. Null if there are
     /// none.</summary>
     internal RelabelRules? MetricRules { get; init; }
 
-    /// <summary>The maximum number of samples in a response. More samples fail the scrape.</summary>
+    /// <summary>The maximum number of samples in a response, not counting those that <see cref="MetricRules"/> drop.
+    /// More samples fail the scrape.</summary>
     public long SampleLimit { get; init; }
 
     /// <summary>The maximum number of labels of a series, including its name. More labels fail the scrape.</summary>

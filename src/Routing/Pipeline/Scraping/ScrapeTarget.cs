@@ -23,7 +23,8 @@ public sealed record TargetDefaults
 
     public TimeSpan Timeout { get; init; } = TimeoutMax;
 
-    /// <summary>The timeout of a scrape for which none is configured.</summary>
+    /// <summary>The default timeout of a scrape. If the scrape interval is shorter, the interval is used
+    /// instead.</summary>
     public static TimeSpan TimeoutMax { get; } = TimeSpan.FromSeconds(10);
 }
 

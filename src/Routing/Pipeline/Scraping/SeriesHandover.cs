@@ -3,14 +3,14 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
-/// <summary>Series of removed targets that another target of the same component may continue. A series that nobody
-/// claims gets its staleness marker later. Thread-safe.</summary>
-/// <remarks>Prometheus sends such markers late and lets its storage reject them as out of order. Over remote write,
-/// every rejected marker would be a dead letter, so Weir leaves them out itself.</remarks>
+/// <summary>Keeps the series of removed targets for a while, because another target of the same component may continue
+/// (claim) them. Only the series that no target claims get a staleness marker. Thread-safe.</summary>
+/// <remarks>Prometheus sends late markers for continued series too, and lets its storage reject them as out of order.
+/// Over remote write, every rejected marker would be a dead letter, so Weir does not send those markers.</remarks>
 internal sealed class SeriesHandover
 {
-    /// <summary>How many scrape intervals an offered series waits for a claim: one until a new target is due, and one
-    /// for its scrape.</summary>
+    /// <summary>How many scrape intervals a removed target's series waits for another target to continue it: one until
+    /// a new target is due, and one for its scrape.</summary>
     public const int IntervalsMax = 2;
 
     private readonly ConcurrentDictionary<LabelSet, IReadOnlyList<LabelSet>> _offers = new();

@@ -32,8 +32,9 @@ public struct ScrapeCounts
 /// <see cref="End"/> or <see cref="Fail"/>.</remarks>
 public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules rules) : ISampleSink
 {
-    /// <summary>The maximum number of samples that are kept from one response, regardless of the configured limits.
-    /// It applies separately to those that the rules drop. Each series takes about 300 bytes.</summary>
+    /// <summary>The maximum number of samples that are kept from one response, regardless of the configured limits. The
+    /// samples that relabeling rules drop are counted separately, with the same limit. Each series takes about 300
+    /// bytes.</summary>
     public const int SamplesMax = 1_000_000;
 
     /// <summary>The most samples in one batch. They take 80 KB, which keeps the batch off the large object
@@ -41,7 +42,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private const int BatchSamplesMax = 2048;
 
     /// <summary>A series that returns within this many scrapes, as happens behind a load balancer, keeps its cached
-    /// labels.</summary>
+    /// labels, unless the table has grown too large in the meantime.</summary>
     private const int AbsentScrapesMax = 8;
 
     /// <summary>The table is compacted once more than 1/16 of its series are absent. Below that, the copy does not pay
@@ -64,7 +65,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private Dictionary<LabelSet, int>? _places; // table indexes by labels, built only if the scrape has new series
     private ScrapeCounts _counts;
     private long _now;
-    // the time of the previous scrape; a zero for a counter's start must be later
+    // the time of the previous scrape; a counter gets a zero sample at its start time only if it started later
     private long _before = rules.StartsAfter;
     private int _scrape;
     private int _live;
@@ -80,7 +81,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// <summary>Why the whole scrape is rejected. Empty if it is not.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>Always empty, because the text of a series is not kept.</summary>
+    /// <summary>The text of the series that probably comes next, as a hint for the parser. Always empty here, because
+    /// only a hash of each series' text is kept.</summary>
     public ReadOnlySpan<byte> Expected => default;
 
     /// <param name="now">Milliseconds since the Unix epoch.</param>
@@ -199,8 +201,9 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         return batches;
     }
 
-    /// <summary>Stops tracking the live series that do not have this target's <c>instance</c>, because of
-    /// <c>honor_labels</c> or a relabeling rule. The same series can come from another address.</summary>
+    /// <summary>Stops tracking the live series that another target could continue, and returns them. These are the
+    /// series whose <c>instance</c> label is not this target's own, because of <c>honor_labels</c> or a relabeling
+    /// rule.</summary>
     internal List<LabelSet> ReleasePortableSeries()
     {
         var portable = new List<LabelSet>();
@@ -216,7 +219,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         return portable;
     }
 
-    /// <summary>Claims the series of the last scrape, so that no removed target marks them stale.</summary>
+    /// <summary>Reports the series of the last scrape as continued by this target, so that a removed target that had
+    /// the same series does not mark them stale.</summary>
     internal void Claim(SeriesHandover handover)
     {
         if (handover.IsEmpty) return;
