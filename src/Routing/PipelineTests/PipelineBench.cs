@@ -12,8 +12,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.PipelineTests;
 
-/// <summary>Runs pipeline tests. For each test, creates the component that it names and those that this one refers to,
-/// and sends the test's lines into it. No component is started, so nothing is read, queried or pushed.</summary>
+/// <summary>Runs pipeline tests. For each test, creates the component under test and all components that it refers to,
+/// and sends the test's lines into the component under test. No component is started, so nothing is read, queried or
+/// pushed.</summary>
 /// <param name="plans">The configuration, in evaluation order.</param>
 /// <param name="make">Creates a component. Destinations are replaced by a <see cref="CapturingDestination"/>
 /// instead.</param>

@@ -42,8 +42,8 @@ public sealed record ObservedEntry(
     long Time);
 
 /// <summary>The result of running a pipeline test.</summary>
-/// <param name="Entries">The entries that arrived, grouped by destination in file order, and then in order of
-/// arrival.</param>
+/// <param name="Entries">The entries that arrived, grouped by destination in the order in which the components are
+/// evaluated, and then in order of arrival.</param>
 /// <param name="Drops">Dropped lines by reason.</param>
 /// <param name="Problem">The reason why the test could not be run; "" if it ran.</param>
 public sealed record TestOutcome(

@@ -1,6 +1,7 @@
 namespace Weir.Routing.PipelineTests;
 
-/// <summary>A clock that moves only when a timer is created, and then jumps to the timer's due time at once.</summary>
+/// <summary>A simulated clock. It moves only when <see cref="Advance"/> is called or a timer is created. Creating a
+/// timer moves the clock to the timer's due time, and fires the timer at once.</summary>
 internal sealed class TestClock(long nanoseconds) : TimeProvider
 {
     private long _ticks = nanoseconds / TimeSpan.NanosecondsPerTick;

@@ -266,8 +266,9 @@ public sealed class ClusterDeadLetters(
     {
         All,
 
-        /// <summary>The broker stopped delivering. A full queue accepts no copies, so the letters that were read cannot
-        /// be acknowledged, and reading cannot continue.</summary>
+        /// <summary>The broker stopped delivering before the end of the queue. A letter that was read is acknowledged
+        /// only after its copy is at the end of the queue. A full queue rejects those copies, so reading stops at the
+        /// prefetch limit.</summary>
         Part,
 
         /// <summary>The caller stopped reading, because it had found what it needed.</summary>
@@ -279,6 +280,7 @@ public sealed class ClusterDeadLetters(
     private sealed record Listed(IReadOnlyList<StoredDeadLetter> Letters, bool IsWhole, long At);
 }
 
-/// <param name="HasUnread">True on the last page if some letters could not be read in time. The next read starts with
-/// them.</param>
+/// <param name="HasUnread">True on the last page if the list may be incomplete. If reading stopped at the limit on time
+/// or on the number of letters, the next read of that queue starts with the unread letters. A full queue can be read
+/// only up to the broker's prefetch limit.</param>
 public sealed record DeadLetterPage(IReadOnlyList<StoredDeadLetter> Letters, bool HasUnread);

@@ -12,8 +12,8 @@ namespace Weir.Routing.Cluster.Sharding;
 /// <param name="Shards">Number of shards of each destination; the same on all nodes.</param>
 public sealed record ClusterRoute(IBroker Broker, ShardNames Names, string Node, int Shards) : FragmentRoute
 {
-    /// <summary>Given a destination, tenant and shard, returns the endpoint for which a writer has parked so much that
-    /// agents must stop sending; "" if there is none.</summary>
+    /// <summary>Given a destination, tenant and shard, returns the endpoint whose backlog in the broker is so large
+    /// that a writer asks agents to stop sending; "" if there is none.</summary>
     public Func<string, string, int, string> HeldBackBy { get; init; } = (_, _, _) => "";
 
     /// <summary>Finds the epoch of each fragment from the recorded starts of this node.</summary>

@@ -10,7 +10,8 @@ namespace Weir.Routing.RabbitMq;
 /// <summary>Puts entries that an endpoint has permanently rejected into the destination's dead-letter queue.</summary>
 internal sealed class DeadLetterBox(ShardContext context, string destination)
 {
-    // The endpoint's response is truncated to this length, so that the message's header keeps room for the names.
+    // The endpoint's response is truncated to this many characters, so that the message's header keeps room for the
+    // names of the node, destination, tenant and endpoint.
     private const int DetailMax = 300;
 
     private static readonly TimeSpan LimitAskAgainAfter = TimeSpan.FromMinutes(1);

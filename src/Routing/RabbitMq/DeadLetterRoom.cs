@@ -5,8 +5,9 @@ namespace Weir.Routing.RabbitMq;
 
 /// <summary>Makes room in a full dead-letter queue, so that no lane has to wait for an operator, and a tenant with many
 /// letters takes no room from others.</summary>
-/// <remarks>The letters that stay return to the queue when the session ends. That counts as a delivery, but a full
-/// queue accepts no copies (<see cref="DeadLetterLook"/>), and this way the letters keep their order.</remarks>
+/// <remarks>Letters that are read but not dropped stay unacknowledged, and return to the queue in their order when the
+/// session ends. The broker counts that towards their delivery limit. <see cref="DeadLetterLook"/> avoids this by
+/// copying letters to the end of the queue, but a full queue would reject the copies.</remarks>
 internal sealed class DeadLetterRoom(ShardContext context, string destination)
 {
     // To make room, half of the largest tenant's letters are dropped, by size, among those that were just read. This
@@ -16,8 +17,9 @@ internal sealed class DeadLetterRoom(ShardContext context, string destination)
     private readonly string _queue = context.Names.DeadLetters(destination);
     private int _isMaking;
 
-    /// <summary>Puts a letter into the queue that has just rejected it. If the queue is full, first removes the oldest
-    /// letters of the tenant that has the most.</summary>
+    /// <summary>Puts a letter into the queue that has just rejected it. If the queue is full, first reads letters from
+    /// its head, up to the prefetch limit, and removes the oldest ones of the tenant that has the most bytes among
+    /// them.</summary>
     /// <returns>False if the letter could not be stored.</returns>
     public async ValueTask<bool> TryPutAsync(ReadOnlyMemory<byte> letter, CancellationToken cancel)
     {

@@ -15,7 +15,9 @@ public sealed class GivenUpFragments(ShardNames names, int shards)
         if (!FragmentMessage.TryRead(message, out var fragment, out _)) return (queue, message);
         var (fields, isNote) = (fragment.Fields, fragment.Payload.Length == 0);
         var isParked = names.IsParked(queue);
-        // a message without lines is a parked queue's end marker, which is dropped, or an index note, which goes back
+        // A message without a payload is a control message. If it comes from a parked queue (the separate queue of a
+        // stalled lane), it is an end marker, and is dropped. Otherwise it is a note from the index of those queues,
+        // and goes back.
         if (isNote) return isParked ? null : (queue, message);
         // Return a parked fragment to the shard's queue, because its lane may no longer be parked, and then nothing
         // reads the parked queue.

@@ -30,8 +30,8 @@ internal sealed class HandoverNotes(IHandoverLedger? ledger)
         Write(notes);
     }
 
-    /// <summary>Called when the last holder releases a message. If the message was for several endpoints, records the
-    /// extra copies, unless that was already done.</summary>
+    /// <summary>Called when the last holder releases a message. If the message was for several endpoints, records its
+    /// lines as copied once for each endpoint beyond the first, unless that was already done.</summary>
     public void Released(ShardMessage message)
     {
         var notes = new List<HandoverNote>(1);

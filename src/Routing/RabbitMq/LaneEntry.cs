@@ -39,9 +39,9 @@ internal sealed class LaneEntry(ShardMessage message, bool isDrained)
         return this;
     }
 
-    /// <summary>Counts each dead letter as rejected entries of the pushed fragment with the same ledger
-    /// account.</summary>
-    /// <returns>The letters, each with the fields of the fragment that its lines came from.</returns>
+    /// <summary>Attributes each dead letter to the first pushed fragment with the same ledger account, and adds the
+    /// letter's lines to that fragment's <see cref="Refused"/> and <see cref="RefusedBytes"/>.</summary>
+    /// <returns>The letters. Each one that could be attributed carries the fields of its fragment.</returns>
     public static IReadOnlyList<DeadLetter> Refuse(IReadOnlyList<DeadLetter> letters, List<LaneEntry> pushed) =>
     [
         .. letters.Select(letter =>

@@ -6,16 +6,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Parks a lane whose endpoint is failing or slow: puts its new fragments into the lane's parked queues, and
-/// reads them from there as fast as the writer delivers. Runs from the note in the index until those queues are
-/// empty.</summary>
+/// <summary>Parks a lane whose endpoint is failing or slow: moves its new fragments from the shard's shared queue into
+/// separate broker queues, called parked queues, and reads them from there as fast as the lane writer delivers. Runs
+/// until those queues are empty.</summary>
 /// <remarks>The lane thus keeps its order and does not block other lanes. The fragments that the writer holds when
-/// parking starts are copied to the parked queue too, marked as possibly sent. If this node dies, the next owner finds
-/// everything in the parked queues, in order. When a queue is full, another one follows, and agents stop sending for
-/// the lane until it is drained.</remarks>
-/// <param name="id">The id of this parking. Messages with another id are ignored, unless it is the id of a queue in
-/// <paramref name="found"/>.</param>
-/// <param name="found">Queues that an earlier owner filled, in order.</param>
+/// parking starts are copied to the parked queue too, marked as possibly sent. If this node dies, the shard's next
+/// owner finds everything in the parked queues, in order. When a queue is full, the lane continues in another one, and
+/// agents stop sending for the lane until only one queue is left.</remarks>
+/// <param name="id">The id of this period of parking, which each parked message carries. Messages with another id are
+/// discarded, unless it is the id of a queue in <paramref name="found"/>.</param>
+/// <param name="found">Parked queues that an earlier owner of the shard filled for this lane, in order.</param>
 internal sealed class LaneParking(
     ShardId shard, LaneName name, string id, IReadOnlyList<ParkedQueue> found, LaneWork work, ParkedQueues queues,
     ShardPublisher publisher, LaneParking.Owner owner, ShardContext context)
@@ -34,7 +34,7 @@ internal sealed class LaneParking(
     private readonly Holdings _holdings = new();
     private ParkedQueue? _last = found.Count > 0 ? found[^1] : null;
     private bool _mayBeFull = found.Count > 0; // whether the last queue may be full; true once it has a message
-    private long _ends; // end marks sent to the parked queue
+    private long _ends; // the number of end markers (see EndOf) sent to the parked queue
     private long _read; // messages read in this session
 
     /// <summary>What parking needs from the shard's owner.</summary>
@@ -65,8 +65,9 @@ internal sealed class LaneParking(
         context.ShardEvents.LaneUnparked(_lane.Key);
     }
 
-    /// <summary>Stops the writer if it does not finish soon, and releases its fragments to make room for the shard's
-    /// other lanes. The writer gets them again from the parked queue.</summary>
+    /// <summary>Waits briefly for a running push. If the lane writer then still holds fragments, stops it and
+    /// acknowledges the fragments that were copied to the parked queue, so that the broker can deliver messages for the
+    /// shard's other lanes. The writer gets those fragments again from the parked queue.</summary>
     private async ValueTask ReleaseCopiedAsync(CancellationToken cancel)
     {
         var began = context.Time.GetTimestamp();
@@ -171,7 +172,8 @@ internal sealed class LaneParking(
         }
     }
 
-    /// <summary>Reads a parked queue until it is empty, or until the lane has to make room for others.</summary>
+    /// <summary>Reads a parked queue in one broker session, and feeds its fragments to the lane writer. Ends when the
+    /// lane is no longer parked, or when <see cref="IsDrainedAsync"/> returns.</summary>
     /// <returns>Whether the queue is empty and another one follows.</returns>
     private async Task<bool> DrainOnceAsync(ParkedQueue queue, CancellationToken cancel)
     {
@@ -260,9 +262,10 @@ internal sealed class LaneParking(
         }
     }
 
-    /// <summary>Returns when the lane has to make room for others, or when the queue is empty and
-    /// another one follows.</summary>
-    /// <returns>Whether the queue is empty.</returns>
+    /// <summary>Watches a parked queue while it is read, and returns when the reading session should end. If the lane's
+    /// only queue looks empty, sends an end marker through it and keeps watching.</summary>
+    /// <returns>True if the queue is empty and another one follows. False if a fragment has been unacknowledged for too
+    /// long, or if the lane is stuck while other lanes wait for their turn to read.</returns>
     private async Task<bool> IsDrainedAsync(IBrokerSession session, ParkedQueue queue, CancellationToken cancel)
     {
         for (var inspectedAt = context.Time.GetTimestamp(); ;
@@ -299,8 +302,9 @@ internal sealed class LaneParking(
         _backlog.Count(unread);
     }
 
-    /// <summary>Creates the end mark, a message that shows its reader that all earlier parked fragments have been read.
-    /// Null unless the lane is returning.</summary>
+    /// <summary>Creates an end marker: a message without lines that is put into the parked queue. When it is read back,
+    /// all fragments that were parked before it have been read. Returns null unless the lane's route is
+    /// <see cref="LaneRoute.Returning"/>.</summary>
     private byte[]? EndOf() => _lane.Route != LaneRoute.Returning ? null : FragmentMessage.Write(
         FragmentHeader.WithoutEntries(0),
         new FragmentFields

@@ -6,10 +6,12 @@ internal enum LaneRoute : byte
     /// <summary>From the shard's queue to the writer.</summary>
     Direct,
 
-    /// <summary>From the shard's queue to the parked queue, and from there to the writer.</summary>
+    /// <summary>From the shard's queue to a separate broker queue for this lane, its parked queue, and from there to
+    /// the writer. This keeps a slow or failing lane from blocking the shard's other lanes.</summary>
     Parked,
 
-    /// <summary>The parked queue seems to be empty. New fragments wait until that is certain.</summary>
+    /// <summary>The lane is about to become <see cref="Direct"/> again, because its parked queue seems to be empty. New
+    /// fragments wait in memory until that is certain.</summary>
     Returning,
 }
 

@@ -36,7 +36,8 @@ internal sealed class LaneWork(
     public bool IsFinishing => lane.IsBusy && Status.State is not (
         LaneState.Throttled or LaneState.Retrying or LaneState.Misconfigured or LaneState.Paused);
 
-    /// <summary>The task that parks the lane; completed while the lane is direct.</summary>
+    /// <summary>The task that diverts the lane through separate broker queues (<see cref="LaneParking"/>). It is
+    /// completed while the lane reads directly from the shard's queue.</summary>
     public Task Parking { get; set; } = Task.CompletedTask;
 
     /// <summary>Time since the lane last had work.</summary>

@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The parked lanes of a shard whose endpoint is not configured. Their fragments wait until it is configured,
-/// or until an operator discards them.</summary>
+/// <summary>The lanes of a shard that still have fragments in their own broker queues (see <see cref="LaneParking"/>),
+/// although their endpoint is not configured. The fragments wait until it is configured, or until an operator discards
+/// them.</summary>
 internal sealed class OrphanedLanes(
     ShardId shard, DestinationSettings settings, ParkedQueues parked, ShardContext context)
 {

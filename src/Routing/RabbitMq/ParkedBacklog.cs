@@ -1,7 +1,8 @@
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Estimates how much a lane has parked, in messages and bytes. The broker reports only the number of
-/// messages, so their size is the average of those that were written and read. Thread-safe.</summary>
+/// <summary>Estimates the backlog in a lane's own broker queues (see <see cref="LaneParking"/>), in messages and bytes.
+/// The broker reports only the number of messages, so their size is the average of those that were written and read.
+/// Thread-safe.</summary>
 internal sealed class ParkedBacklog(ShardLane lane)
 {
     private readonly Lock _gate = new();

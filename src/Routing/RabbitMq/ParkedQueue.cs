@@ -2,13 +2,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>A queue of a shard for the parked fragments of one lane at
-/// a time. <see cref="ParkedQueues"/> guards it.</summary>
+/// <summary>A broker queue that holds the backlog of one slow or failing lane of a shard at a time (see
+/// <see cref="LaneParking"/>). Use it under the lock of <see cref="ParkedQueues"/>.</summary>
 internal sealed class ParkedQueue(string name, ParkingNote note)
 {
     public string Name => name;
 
-    /// <summary>The index note that says which lane uses the queue, as this owner writes it.</summary>
+    /// <summary>Says which lane uses the queue. The shard's owner publishes this note to the shard's index queue, where
+    /// the next owner finds it.</summary>
     public ParkingNote Note { get; set; } = note;
 
     public bool IsFree => Note.Parking.Length == 0 && !IsTaken;
@@ -16,7 +17,9 @@ internal sealed class ParkedQueue(string name, ParkingNote note)
     /// <summary>Whether this owner is filling or reading the queue.</summary>
     public bool IsTaken { get; set; }
 
-    /// <summary>The newest note from the index. It stays unacknowledged as long as the queue exists.</summary>
+    /// <summary>The newest note about this queue that was received from the shard's index queue, with its message. The
+    /// message stays unacknowledged as long as this queue exists, so that the broker redelivers it to the shard's next
+    /// owner.</summary>
     public (ParkingNote Note, BrokerMessage Message)? Held { get; set; }
 
     /// <summary>When the note in <see cref="Held"/> arrived or was last published again, as a

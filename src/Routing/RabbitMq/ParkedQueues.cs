@@ -5,15 +5,17 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Manages the queues in which the lanes of a shard park their fragments. Thread-safe.</summary>
+/// <summary>Manages a shard's parked queues: the broker queues that hold the backlogs of its slow or failing lanes (see
+/// <see cref="LaneParking"/>). Thread-safe.</summary>
 /// <remarks>
-/// A lane in trouble takes a free queue, and another one when that is full. Some free queues are kept ready, because a
-/// new one cannot be used at once. A queue that nobody has used for a long time is deleted. The owner's own session
-/// does that: it ends with the ownership, so it never deletes a queue of the next owner. Each queue has a note in the
-/// index as long as it exists. An owner gives its notes higher versions than all that it found, and uses a queue only
-/// after the broker has confirmed the note. So a late note of an earlier owner, which did not know that it had lost the
-/// shard, is recognised as old. Before its first use, a queue has to accept a test message: a queue whose broker was
-/// killed while creating it exists without a leader (decision 0017). It is empty, so another queue replaces it.
+/// <para>Such a lane takes a free queue, and another one when that is full. Some free queues are kept ready, because a
+/// new one cannot be used at once. Further free queues are deleted when nobody has used them for a long time. The shard
+/// owner's own session does that: it ends with the ownership, so it never deletes a queue of the next owner.</para>
+/// <para>For each queue, a <see cref="ParkingNote"/> in the shard's index queue says which lane uses it. An owner gives
+/// its notes higher versions than all that it found, and uses a queue only after the broker has confirmed the note. So
+/// a late note of an earlier owner, which did not know that it had lost the shard, is recognised as old.</para>
+/// <para>Before its first use, a queue has to accept a test message, because a queue whose broker was killed while
+/// creating it exists without a leader. Such a queue is empty, so another queue replaces it.</para>
 /// </remarks>
 /// <seealso href="docs/decisions/0023-parked-queues.md"/>
 internal sealed class ParkedQueues(
@@ -31,8 +33,9 @@ internal sealed class ParkedQueues(
     private long _lastOrder;
     private bool _isOwned;
 
-    /// <summary>Keeps a note from the index unacknowledged. A note that is invalid or outdated is acknowledged
-    /// instead.</summary>
+    /// <summary>Handles a message from the shard's index queue, which says which lane uses a parked queue. A current
+    /// note is kept unacknowledged, so that the broker redelivers it to the shard's next owner. An invalid or outdated
+    /// note is acknowledged, which removes it.</summary>
     public void Hold(BrokerMessage message)
     {
         lock (_gate)
@@ -157,8 +160,9 @@ internal sealed class ParkedQueues(
         track(cancel => WriteAsync(queue, cancel).AsTask());
     }
 
-    /// <summary>Sends old notes again, because brokers limit how long a message may stay unacknowledged. Deletes queues
-    /// that nobody has used for a long time.</summary>
+    /// <summary>Republishes the index notes that have been unacknowledged for a long time, because brokers limit that
+    /// time. Deletes queues that have been free for a long time, but keeps <see cref="ShardLimits.SpareQueues"/> free
+    /// ones.</summary>
     public void Tend()
     {
         lock (_gate)
@@ -304,8 +308,9 @@ internal sealed class ParkedQueues(
     }
 
     /// <summary>Deletes a queue without a leader, in a separate session. The broker first searches for a leader for
-    /// some seconds, during which the owner's session could not prove that it is alive. The next owner of the shard
-    /// does not use such a queue before that is over.</summary>
+    /// some seconds, and the owner's session could not prove that it is alive while it waited for that. The separate
+    /// session may outlive the ownership, but the shard's next owner does not use such a queue before the search is
+    /// over.</summary>
     private async ValueTask DeleteLostAsync(ParkedQueue queue, CancellationToken cancel)
     {
         await using var own = await context.Broker.OpenSessionAsync(cancel);

@@ -7,14 +7,15 @@ namespace Weir.Routing.RabbitMq;
 /// <summary>A lane of a shard, by the names of its endpoint and tenant.</summary>
 internal readonly record struct LaneName(string Endpoint, string Tenant);
 
-/// <summary>A note in a shard's index that says which lane uses a parked queue. It exists as long as the
+/// <summary>A message in a shard's index queue that says which lane uses a parked queue (see
+/// <see cref="LaneParking"/>), so that the shard's next owner finds the lane's backlog. It exists as long as the parked
 /// queue.</summary>
-/// <param name="Parking">The id of the lane's parking; "" if the queue is free.</param>
+/// <param name="Parking">The id of the period in which the lane is parked; "" if the queue is free.</param>
 /// <param name="Queue">The number of the queue, or 0 for a queue named after its lane, as Weir 0.1 created
 /// them.</param>
 /// <param name="Order">The position in the order in which queues were filled. A lower number was filled
 /// earlier.</param>
-/// <param name="Version">The note with the highest version is valid.</param>
+/// <param name="Version">Of several notes about one queue, the one with the highest version is valid.</param>
 internal sealed record ParkingNote(LaneName Lane, string Parking, int Queue, long Order, long Version)
 {
     // A prefix for the endpoint's name. Weir 0.1 sees an endpoint that is not configured, and so leaves the note and

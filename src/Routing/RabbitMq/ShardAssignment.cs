@@ -3,8 +3,9 @@ namespace Weir.Routing.Cluster.Sharding;
 /// <summary>Which writer should own a shard. Nodes that know the same writers get the same result.</summary>
 public static class ShardAssignment
 {
-    /// <summary>Assigns shards by rendezvous hashing, with an equal share for each writer. When the best writer of a
-    /// shard has its share, the next best gets it. So a writer that comes or goes moves few shards of others.</summary>
+    /// <summary>Assigns shards by rendezvous hashing, so that a writer that joins or leaves moves few shards of other
+    /// writers. No writer gets more than the number of shards divided by the number of writers, rounded up. If the
+    /// writer with the highest score for a shard already has that many, the next one gets the shard.</summary>
     /// <param name="writers">Ids of the live writers, without duplicates.</param>
     /// <returns>The owner of each shard, by its number; empty when there is no writer.</returns>
     public static IReadOnlyList<string> OwnersOf(string destination, int shards, IReadOnlyCollection<string> writers)

@@ -26,7 +26,8 @@ internal sealed record ShardContext(
 
     public FormerNodes FormerNodes { get; } = new();
 
-    /// <summary>Limits how many parked lanes are read at the same time.</summary>
+    /// <summary>Limits how many lanes read their backlog from their own broker queues (see <see cref="LaneParking"/>)
+    /// at the same time.</summary>
     public ByteGate Drains { get; } = new(long.MaxValue, ShardLimits.DrainsMax);
 
     /// <summary>Moves the messages from the corresponding queue of Weir 0.1 to the given queue.</summary>

@@ -3,8 +3,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Allows pushes only while the broker certainly considers the owner's session alive. After that, another node
-/// may own the shard and push the same fragments.</summary>
+/// <summary>Allows pushes only while the broker certainly considers the session of the shard's owner alive. Once that
+/// is uncertain, another node may own the shard and push the same fragments.</summary>
 internal sealed class ShardGate(IBrokerSession session, TimeProvider time)
 {
     /// <summary>How often a blocked push checks the gate again.</summary>

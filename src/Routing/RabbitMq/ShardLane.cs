@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The fragments of a shard for one endpoint and tenant, in order. The owner adds them and the writer takes
-/// them. <see cref="LaneParking"/> parks them.</summary>
+/// <summary>The fragments of a shard for one endpoint and tenant, in order. The shard's owner adds them and the lane
+/// writer takes them. If the endpoint is slow or failing, <see cref="LaneParking"/> parks the lane: it diverts the
+/// fragments through a separate broker queue, the parked queue.</summary>
 internal sealed class ShardLane(
     LaneKey key, HandledFragments handled, Action<IReadOnlyList<DeadLetter>, Action> addDeadLetter, TimeProvider time)
     : ILaneQueue
@@ -227,8 +228,9 @@ internal sealed class ShardLane(
         return wasDirect;
     }
 
-    /// <summary>Returns the writer's entries that did not come from the parked queue. They must be parked before the
-    /// waiting entries.</summary>
+    /// <summary>Returns the entries that the lane writer has taken or can take next, except those that came from the
+    /// parked queue. They are older than the entries that wait to be parked, so they must be copied to the parked queue
+    /// first.</summary>
     public IReadOnlyList<LaneEntry> GetTaken()
     {
         lock (_gate) return [.. _taken.Values.Concat(_ready).Where(entry => !entry.IsDrained)];
@@ -288,8 +290,10 @@ internal sealed class ShardLane(
         return letter;
     }
 
-    /// <returns>True if the lane has no fragments in memory or waiting to be parked. New fragments then wait until the
-    /// parked queue is known to be empty.</returns>
+    /// <summary>Starts ending the parking, by changing the lane's route from <see cref="LaneRoute.Parked"/> to
+    /// <see cref="LaneRoute.Returning"/>. New fragments then wait until the parked queue is known to be
+    /// empty.</summary>
+    /// <returns>False if the lane has another route, or still has fragments in memory.</returns>
     public bool TryBeginReturning()
     {
         lock (_gate)

@@ -9,7 +9,8 @@ public static class ShardLimits
     /// count.</summary>
     public static readonly int FullAt = BrokerLimits.InHandMax(QueueUse.Shard) / 2;
 
-    /// <summary>The most parked lanes of a node that are read at the same time.</summary>
+    /// <summary>The most lanes of a node that read their backlog from their own broker queues (see
+    /// <see cref="LaneParking"/>) at the same time.</summary>
     public const int DrainsMax = 64;
 
     /// <summary>The most parked queues of one lane. Once it has more than one, agents stop sending for it, so the
@@ -45,18 +46,21 @@ public static class ShardLimits
     /// <summary>The delay before a message that the broker rejected is published again.</summary>
     public static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>A lane without progress for this long is parked when other lanes need the room.</summary>
+    /// <summary>While the shard is full (see <see cref="FullAt"/>), a lane without progress for this long is parked:
+    /// its fragments move to a separate queue, so that the broker can deliver those of other lanes.</summary>
     public static readonly TimeSpan StuckMax = TimeSpan.FromMilliseconds(750);
 
-    /// <summary>A slow lane is parked after this time when other lanes have nothing to do because of it.</summary>
+    /// <summary>While the shard is full and another of its lanes has nothing to send, a lane whose oldest fragment has
+    /// waited this long is parked: its fragments move to a separate queue.</summary>
     public static readonly TimeSpan HoldUpMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>A lane without progress for this long is always parked: if the node dies, the outcome of its
-    /// fragments is unknown.</summary>
+    /// <summary>A lane without progress for this long is parked (its fragments move to a separate queue) even if the
+    /// shard is not full. If the node died, the outcome of all fragments that it still held would be unknown.</summary>
     public static readonly TimeSpan TroubleMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>Fragments that are unfinished for this long are parked, or read from their queue again. This keeps them
-    /// below <see cref="BrokerLimits.HoldMax"/>, so that the broker does not consider the consumer dead.</summary>
+    /// <summary>The longest time that a message stays unacknowledged. After it, a fragment moves to its lane's parked
+    /// queue, or is read again if it came from there, and an index note is republished. It is below
+    /// <see cref="BrokerLimits.HoldMax"/>, so that the broker does not consider the consumer dead.</summary>
     public static readonly TimeSpan HeldMax = TimeSpan.FromMinutes(8);
 
     /// <summary>A session that the broker has not confirmed for this long is abandoned, with its running pushes. The
@@ -70,7 +74,8 @@ public static class ShardLimits
     /// that version may still create one.</summary>
     public static readonly TimeSpan FindFormerWithin = TimeSpan.FromMinutes(10);
 
-    /// <summary>A parked queue that has been unused for this long is deleted.</summary>
+    /// <summary>A parked queue that no lane has used for this long is deleted, unless it is one of the
+    /// <see cref="SpareQueues"/>.</summary>
     public static readonly TimeSpan FreeMax = TimeSpan.FromMinutes(10);
 
     /// <summary>How often an owner checks its lanes and its lease.</summary>

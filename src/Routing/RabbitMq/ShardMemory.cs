@@ -27,7 +27,8 @@ internal sealed class ShardMemory(string destination, TenantGates gates, ShardCo
         }
     }
 
-    /// <summary>Forgets lanes that ended long ago, with their series and limits.</summary>
+    /// <summary>Forgets the lanes that ended at least <paramref name="idle"/> ago, with their metric series and rate
+    /// limits.</summary>
     /// <param name="running">Lanes that the shard has now.</param>
     public void Expire(TimeSpan idle, IReadOnlySet<LaneName> running)
     {

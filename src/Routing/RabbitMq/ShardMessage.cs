@@ -57,8 +57,9 @@ internal sealed class ShardMessage : Fragment
         _session.Acknowledge(_message);
     }
 
-    /// <summary>Computes an account number that identifies, within one push, the source and hour of a dead letter's
-    /// lines.</summary>
+    /// <summary>Hashes the source, node and hour of a fragment into its ledger account number. After a push, that
+    /// number matches a dead letter to the fragment that its lines came from. Returns 0 if the fragment has no ledger
+    /// hour.</summary>
     private static long AccountOf(FragmentFields fields) => fields.Hour == 0 ? 0
         : ((long)string.GetHashCode(fields.Source, StringComparison.Ordinal) << 32)
             ^ string.GetHashCode(fields.Reader + fields.Node, StringComparison.Ordinal) ^ (fields.Hour << 40);

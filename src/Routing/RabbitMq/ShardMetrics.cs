@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Cluster.Sharding;
 
-/// <summary>The counters of shards that have no labels. Every node shows them from its start, so that a query over all
+/// <summary>The unlabelled counters of shard events. Every node shows them from its start, so that a query over all
 /// nodes has a value, and the first increase is seen.</summary>
 public sealed class ShardMetrics(MetricRegistry metrics)
 {

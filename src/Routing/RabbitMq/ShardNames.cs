@@ -4,8 +4,8 @@ using Weir.Protocol.Checksums;
 namespace Weir.Routing.Cluster.Sharding;
 
 /// <summary>The names of a cluster's queues.</summary>
-/// <param name="cluster">Name of the cluster, for several on one broker:
-/// letters, digits, <c>-</c> and <c>_</c>.</param>
+/// <param name="cluster">Name of the cluster, which begins every queue name so that several clusters can share a
+/// broker. It consists of letters, digits, <c>-</c> and <c>_</c>.</param>
 public sealed class ShardNames(string cluster)
 {
     /// <summary>Version of the queues' arguments. A queue keeps the arguments that it was declared with, so other
@@ -16,12 +16,14 @@ public sealed class ShardNames(string cluster)
     /// gets a hash to keep it unique.</summary>
     private const int TextBytesMax = 60;
 
-    private const char TenantSign = '#'; // marks a parked queue; removed from the names that are inserted
+    // Only the names of parked queues contain this character, because Text removes it from all other name parts.
+    private const char TenantSign = '#';
 
     /// <summary>The queue for the fragments of a destination (the id of its <c>loki.write</c>) in one shard.</summary>
     public string Shard(string destination, int shard) => $"{Prefix}.{Text(destination)}.{shard}";
 
-    /// <summary>The index queue, whose notes say which lanes of the shard are parked.</summary>
+    /// <summary>The shard's index queue. Its messages, called notes, say which lane uses which parked queue (see
+    /// <see cref="LaneParking"/>).</summary>
     public string ParkedIndex(string destination, int shard) => $"{Shard(destination, shard)}.parked";
 
     /// <summary>A queue for parked fragments. A note in the index says which lane uses it.</summary>

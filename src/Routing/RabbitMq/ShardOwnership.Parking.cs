@@ -6,8 +6,9 @@ namespace Weir.Routing.RabbitMq;
 
 internal sealed partial class ShardOwnership
 {
-    /// <summary>Resumes the lanes that an earlier owner had parked. If a lane's endpoint is not configured, its
-    /// fragments wait until it is, or until an operator discards them.</summary>
+    /// <summary>Resumes the lanes whose backlog an earlier owner of the shard left in separate broker queues (see
+    /// <see cref="LaneParking"/>). If a lane's endpoint is not configured, its fragments wait until it is, or until an
+    /// operator discards them.</summary>
     private void ResumeParked()
     {
         // Group by the endpoint's current name, so that queues under an earlier name are read with the rest, in order.
@@ -23,7 +24,8 @@ internal sealed partial class ShardOwnership
         }
     }
 
-    /// <summary>Parks lanes without progress, and slow lanes that hold up others.</summary>
+    /// <summary>Parks lanes without progress, and slow lanes that hold up others: diverts their fragments to separate
+    /// broker queues (see <see cref="LaneParking"/>).</summary>
     private void LookAtLanes()
     {
         var lanes = _lanes.All;
@@ -47,8 +49,8 @@ internal sealed partial class ShardOwnership
         var now = _context.Time.GetUtcNow();
         var age = found.Count > 0 ? ParkingId.AgeOf(found[0].Note.Parking, now) : TimeSpan.Zero;
         if (!work.Lane.Park(age)) return; // it is parked already
-        // A lane that stays parked keeps its id: the notes contain it, and so do the fragments that the
-        // earlier owner parked.
+        // If an earlier owner parked the lane, reuse its parking id, because the index notes and the fragments that are
+        // already parked carry that id.
         var id = found.Count > 0 ? found[^1].Note.Parking : ParkingId.New(now, _context.Random);
         var next = new LaneParking(
             _shard, name, id, found, work, _parked, _publisher, _parkingOwner, _context);

@@ -232,9 +232,9 @@ internal sealed partial class ShardOwnership : IDisposable
         else await Task.Delay(ShardLimits.LookEvery, _context.Time, cancel);
     }
 
-    /// <summary>Polls the length of the queue: periodically for the status, and more often when messages stop arriving
-    /// while some are unfinished, because those may block the rest. At rest, polls only the dead letters, to which
-    /// other shards add.</summary>
+    /// <summary>Polls the length of the shard's queue: periodically for the status, and more often when messages stop
+    /// arriving while some are unfinished, because those may have used up the prefetch limit. While the shard is idle,
+    /// polls only the dead-letter queue, because other shards add to it too.</summary>
     private async Task CountAsync(CancellationToken cancel)
     {
         var atRest = _backlog.HasLetters ? ShardLimits.CountLettersEvery : Timeout.InfiniteTimeSpan;
@@ -253,7 +253,9 @@ internal sealed partial class ShardOwnership : IDisposable
         }
     }
 
-    /// <summary>Waits until all notes of parked lanes are read, so that no other node owns the shard.</summary>
+    /// <summary>Waits until this session is the active consumer of the shard's index queue, which lists the parked
+    /// lanes, and has read all its messages. That proves that no other node owns the shard. Then starts the
+    /// ownership.</summary>
     private async ValueTask OwnAsync(CancellationToken cancel)
     {
         while (await _session.InspectAsync(_index, cancel) is not { Unread: 0, IsOwn: true }

@@ -20,7 +20,7 @@ internal sealed class ShardPublisher(ShardId shard, ShardGate lease, ShardContex
     }
 
     /// <inheritdoc cref="SendAsync"/>
-    /// <returns>False when the queue is full.</returns>
+    /// <returns>False if the broker rejected the message, for example because the queue is full.</returns>
     public async ValueTask<bool> TrySendAsync(string queue, Func<bool, byte[]?> write, CancellationToken cancel)
     {
         var isResent = false;

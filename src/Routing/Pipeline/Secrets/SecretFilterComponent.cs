@@ -20,16 +20,19 @@ public sealed record SecretFilterOptions : IValidated
     [Argument("gitleaks_config")]
     public string GitleaksConfig { get; init; } = "";
 
-    /// <summary>Text that replaces a secret. It can contain <c>$SECRET_NAME</c> and <c>$SECRET_HASH</c>. When it is
-    /// empty, part of the secret stays.</summary>
+    /// <summary>Text that replaces a secret. It can contain <c>$SECRET_NAME</c> for the id of the rule, and
+    /// <c>$SECRET_HASH</c> for the secret's SHA-1 hash. When it is empty, <c>redact_percent</c> decides how much of the
+    /// secret stays.</summary>
     [Argument("redact_with")]
     public string RedactWith { get; init; } = "";
 
-    /// <summary>Percentage of a secret to redact; 0 means 80.</summary>
+    /// <summary>Percentage of a secret that is removed from its end when <c>redact_with</c> is empty; 0 means 80. With
+    /// 100, the secret becomes <c>REDACTED</c>.</summary>
     [Argument("redact_percent")]
     public uint RedactPercent { get; init; } = PercentDefault;
 
-    /// <summary>Label by which the metric counts secrets.</summary>
+    /// <summary>Name of a label. Its value becomes the <c>origin</c> label of the metric
+    /// <c>loki_secretfilter_secrets_redacted_by_category_total</c>.</summary>
     [Argument("origin_label")]
     public string OriginLabel { get; init; } = "";
 
@@ -42,11 +45,13 @@ public sealed record SecretFilterOptions : IValidated
     [Range(Min = "0s")]
     public TimeSpan ProcessingTimeout { get; init; }
 
-    /// <summary>Whether an entry that takes longer is dropped. Otherwise it is sent unchanged.</summary>
+    /// <summary>Whether an entry that exceeds <c>processing_timeout</c> is dropped. Otherwise it is sent without
+    /// redaction.</summary>
     [Argument("drop_on_timeout")]
     public bool DropOnTimeout { get; init; }
 
-    /// <summary>Whether an entry that takes longer gets the label <c>secretfilter="timed-out"</c>.</summary>
+    /// <summary>Whether an entry that exceeds <c>processing_timeout</c>, and is not dropped, gets the label
+    /// <c>secretfilter="timed-out"</c>.</summary>
     [Argument("label_timed_out")]
     public bool LabelTimedOut { get; init; }
 

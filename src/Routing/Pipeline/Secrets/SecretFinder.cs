@@ -17,7 +17,8 @@ internal readonly record struct WorkLimit(TimeProvider? Time, long Started, Time
         limit > TimeSpan.Zero ? new WorkLimit(time, time.GetTimestamp(), limit) : default;
 }
 
-/// <summary>Finds secrets in lines. A line without keywords is scanned only once. Thread-safe.</summary>
+/// <summary>Finds secrets in lines. One pass finds the keywords of all rules, and a rule that has keywords is tried
+/// only on lines that contain one of them. Thread-safe.</summary>
 internal sealed class SecretFinder
 {
     /// <summary>The maximum number of rules. Gitleaks has about 200.</summary>

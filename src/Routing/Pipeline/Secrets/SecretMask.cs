@@ -3,8 +3,9 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary>Masks secrets in log text that is sent in a notification. The stored line stays intact, so unlike
-/// <c>loki.secretfilter</c> this also masks values that only have a secret-like name. Thread-safe.</summary>
+/// <summary>Masks secrets in log text that is sent in a notification. It masks more than <c>loki.secretfilter</c>: also
+/// ordinary-looking values under a name such as <c>password</c>. A false match does little harm, because the stored
+/// line stays intact. Thread-safe.</summary>
 internal static class SecretMask
 {
     public const string Placeholder = "***";

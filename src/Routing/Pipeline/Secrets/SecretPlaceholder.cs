@@ -4,9 +4,10 @@ using System.Text;
 namespace Weir.Routing.Pipeline.Secrets;
 
 /// <summary>Builds the text that replaces a secret.</summary>
-/// <param name="template">A text that may contain <c>$SECRET_NAME</c> and <c>$SECRET_HASH</c>. If it is empty, the
-/// beginning of the secret is kept.</param>
-/// <param name="percent">The percentage of the secret that is removed, from 1 to 100.</param>
+/// <param name="template">A text that may contain <c>$SECRET_NAME</c> and <c>$SECRET_HASH</c>. If it is empty,
+/// <paramref name="percent"/> decides how much of the secret's beginning is kept.</param>
+/// <param name="percent">The percentage of the secret that is removed, from 1 to 100. With 100, the text is
+/// <c>REDACTED</c>.</param>
 internal sealed class SecretPlaceholder(string template, int percent)
 {
     private const string Name = "$SECRET_NAME";

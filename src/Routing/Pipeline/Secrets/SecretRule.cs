@@ -38,12 +38,12 @@ internal sealed record SecretException(
 /// <summary>A rule that detects one kind of secret.</summary>
 /// <param name="Id">The name of the rule, for the replacement text and for metrics.</param>
 /// <param name="Pattern">The regular expression that finds the secret.</param>
-/// <param name="Group">The capture group that holds the secret. If it is 0, the only group is used, or else the whole
-/// match.</param>
+/// <param name="Group">The capture group that holds the secret. With 0, a pattern that has exactly one group uses that
+/// group, and any other pattern uses the whole match.</param>
 /// <param name="Keywords">Every line with such a secret contains one of these words, in any case. If the list is empty,
 /// the rule is tried on every line.</param>
 /// <param name="Entropy">A secret must have more bits of entropy per byte than this. A match with less is taken for an
-/// ordinary word.</param>
+/// ordinary word. 0 turns the check off.</param>
 internal sealed record SecretRule(
     string Id, GoRegex Pattern, int Group, IReadOnlyList<string> Keywords, double Entropy,
     IReadOnlyList<SecretException> Exceptions)

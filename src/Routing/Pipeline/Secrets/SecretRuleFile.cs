@@ -63,7 +63,8 @@ internal static class SecretRuleFile
         }
     }
 
-    /// <summary>Adds a rule, or changes the one with its id.</summary>
+    /// <summary>Adds the rule that a TOML table describes to the list. If the list already has a rule with that id, the
+    /// table's settings are merged into that rule.</summary>
     private static void Take(TomlTable table, List<SecretRule> rules)
     {
         if (Text(table, "id") is not { Length: > 0 } id) throw new SecretRuleException("a rule has no id");

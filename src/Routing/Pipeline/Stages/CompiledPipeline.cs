@@ -20,7 +20,8 @@ public sealed class CompiledPipeline : IDisposable
     }
 
     /// <summary>A counter that increases when the stages are recompiled and a downstream component has been changed or
-    /// removed in the same reload.</summary>
+    /// removed in the same reload. An inlet compares the old and the new pipeline's values, because a stage that its
+    /// held lines still have to pass may have moved from downstream into this pipeline.</summary>
     internal int DownstreamVersion { get; set; }
 
     /// <exception cref="ComponentException">A stage's arguments cannot work.</exception>

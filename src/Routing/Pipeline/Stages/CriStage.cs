@@ -10,7 +10,8 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.cri")]
 public sealed record CriOptions : IStageOptions, IValidated
 {
-    /// <summary>Maximum streams with a partial line. When it is exceeded, all partial lines are flushed.</summary>
+    /// <summary>Maximum number of streams that can each have an unfinished line waiting for its remaining parts. When
+    /// it is exceeded, all waiting lines are sent unfinished.</summary>
     [Argument("max_partial_lines")]
     [Range(Min = "1"), Clamped]
     public int PartialLinesMax { get; init; } = 100;
@@ -19,7 +20,7 @@ public sealed record CriOptions : IStageOptions, IValidated
     [Argument("max_partial_line_size")]
     public int PartialLineBytesMax { get; init; }
 
-    /// <summary>Whether joined lines are truncated.</summary>
+    /// <summary>Whether joined lines are truncated to <c>max_partial_line_size</c>.</summary>
     [Argument("max_partial_line_size_truncate")]
     public bool TruncatesPartialLines { get; init; }
 

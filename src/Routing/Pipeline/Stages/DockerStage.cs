@@ -10,8 +10,9 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.docker")]
 public sealed record DockerOptions : IStageOptions
 {
-    /// <summary>Whether it works as in Promtail, which takes <c>stream</c> and <c>time</c> from any JSON object.
-    /// Otherwise it reads only objects with a <c>log</c>, as Alloy does. In a Promtail file, it is true.</summary>
+    /// <summary>Whether the stage takes <c>stream</c> and <c>time</c> from any JSON object, as Promtail does. Otherwise
+    /// it reads only objects with a non-empty <c>log</c> string, as Alloy does. For a Promtail configuration file, this
+    /// is true.</summary>
     [Argument("parse_any_json")]
     public bool ParsesAnyJson { get; init; }
 
@@ -22,8 +23,8 @@ public sealed record DockerOptions : IStageOptions
 
 /// <summary>Replaces the line with the field <c>log</c>, sets the timestamp from <c>time</c>, and makes <c>stream</c> a
 /// label. Parts of a line that Docker has split are not joined.</summary>
-/// <remarks>Lines that are an application's own JSON, and not Docker records, keep their text and their <c>stream</c>
-/// label.</remarks>
+/// <remarks>A JSON line without a <c>log</c> string, such as an application's own JSON, keeps its text. With
+/// <c>parse_any_json</c>, its <c>time</c> and <c>stream</c> fields are still applied, if it has them.</remarks>
 internal sealed class DockerStage(
     int output, int stream, int timestamp, bool parsesAnyJson, LabelTransitions label, Metric failed) : Stage
 {

@@ -15,19 +15,21 @@ public sealed record DropOptions : IStageOptions, IValidated
     [Argument("drop_counter_reason")]
     public string Reason { get; init; } = "drop_stage";
 
-    /// <summary>Extracted values to compare, separated by commas. When it is empty, the line.</summary>
+    /// <summary>Names of the extracted values to test, separated by commas. When it is empty, the line is tested.
+    /// Without <c>value</c> and <c>expression</c>, the condition is that all of these values exist.</summary>
     [Argument("source")]
     public string Source { get; init; } = "";
 
-    /// <summary>The joined values have to be equal to this.</summary>
+    /// <summary>Text that the values of <c>source</c>, joined with <c>separator</c>, have to equal.</summary>
     [Argument("value")]
     public string Value { get; init; } = "";
 
-    /// <summary>Text between several values.</summary>
+    /// <summary>Text with which the values are joined when <c>source</c> names several.</summary>
     [Argument("separator")]
     public string Separator { get; init; } = ";";
 
-    /// <summary>The joined values, or the line, have to match this regular expression.</summary>
+    /// <summary>Regular expression that the values of <c>source</c>, joined with <c>separator</c>, have to match.
+    /// Without <c>source</c>, the line has to match.</summary>
     [Argument("expression")]
     public string Expression { get; init; } = "";
 

@@ -36,7 +36,8 @@ internal readonly ref struct EventFields(
         batch.SetNamed(entry, batch.Lines.Append(key[..keyLength]), keyLength, ExtractedValue.Text(start, length));
     }
 
-    /// <summary>Converts a name to a key. A valid name is a letter or underscore followed by letters, digits and
+    /// <summary>Converts a field's name to the name of an extracted value. With <c>takesAnyText</c>, any non-empty
+    /// UTF-8 text is valid. Otherwise a valid name is a letter or underscore followed by letters, digits and
     /// underscores, and any other character becomes an underscore. Returns false if the field must be
     /// skipped.</summary>
     private bool TryName(ReadOnlySpan<byte> name, Span<byte> key, out int length)

@@ -15,7 +15,8 @@ public abstract record EventMessageOptions : IStageOptions, IValidated
     [Argument("drop_invalid_labels")]
     public bool DropInvalidLabels { get; init; }
 
-    /// <summary>Whether values that exist are replaced. Otherwise the new name ends in <c>_extracted</c>.</summary>
+    /// <summary>Whether a field replaces an existing extracted value of the same name. Otherwise the field's name gets
+    /// the suffix <c>_extracted</c>.</summary>
     [Argument("overwrite_existing")]
     public bool OverwriteExisting { get; init; }
 

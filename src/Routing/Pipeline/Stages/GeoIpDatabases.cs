@@ -21,7 +21,8 @@ internal sealed class GeoIpDatabases(StageProcess process, GeoIpDatabases? inUse
         return file;
     }
 
-    /// <summary>Frees the former pipeline's other databases. Call it when all stages are compiled.</summary>
+    /// <summary>Drops the reference to the previous pipeline's databases, so that those that this pipeline has not
+    /// opened can be freed. Call it when all stages are compiled.</summary>
     public void ReleaseUnused() => _inUse = null;
 
     private static WatchedFile<MaxMindDatabase> Watch(StageProcess process, string path) =>

@@ -27,8 +27,8 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
     [Argument("db_type")]
     public string Kind { get; init; } = "";
 
-    /// <summary>Names of extracted values, with JMESPath expressions for the database's record. An empty expression is
-    /// the key with the same name.</summary>
+    /// <summary>Maps the name of each value to extract to a JMESPath expression, which is evaluated on the database's
+    /// record. If the expression is empty, the name is used as the expression.</summary>
     [Argument("custom_lookups")]
     public IReadOnlyDictionary<string, string> CustomLookups { get; init; } = new Dictionary<string, string>();
 

@@ -96,8 +96,8 @@ internal sealed class HeldEntry
         return _record = record.Written.ToArray();
     }
 
-    /// <summary>Adds the entry, without its extracted values, to a batch that has not entered a pipeline, and returns
-    /// the rented memory.</summary>
+    /// <summary>Adds the entry, without its extracted values, to a batch that has not entered a pipeline. Then gives
+    /// the entry's buffers back to the pool.</summary>
     public void MoveTo(LogBatch batch)
     {
         var metadata = batch.Append(Metadata);
@@ -138,8 +138,8 @@ internal sealed class HeldEntry
 
     public void TruncateLine(int length) => (LineLength, _record) = (length, null);
 
-    /// <summary>Adds the entry to a batch, copying its line and values into the arena, and returns the rented
-    /// memory.</summary>
+    /// <summary>Adds the entry to a batch, copying its line and values into the arena. Then gives the entry's buffers
+    /// back to the pool.</summary>
     /// <returns>The index of the entry in the batch. The caller still has to emit it.</returns>
     public int Restore(StageBatch batch, int order)
     {
@@ -185,8 +185,8 @@ internal sealed class HeldEntry
             batch.Set(index, slot, _values[slot] with { Start = _values[slot].Start + rest });
         foreach (var (start, length, value) in _names)
         {
-            // Skip an absent value whose name has no slot. An entry decoded from the spool lists such values, but only
-            // a slot can express absence.
+            // An entry that was decoded from the spool also lists names that are marked as absent. Skip such a name
+            // unless a stage of this pipeline mentions it, because absence can only be stored in the name's slot.
             if (value.Exists || batch.Slots.TryFind(_rest.AsSpan(start, length), out _))
                 batch.SetNamed(index, start + rest, length, value with { Start = value.Start + rest });
         }

@@ -5,7 +5,8 @@ using Weir.Protocol.Protobuf;
 namespace Weir.Routing.Pipeline.Stages;
 
 /// <summary>Identifies one source's inlet into a <c>loki.process</c>.</summary>
-/// <param name="Route">Numbers the inlets from 0, if the source reaches the component along several routes.</param>
+/// <param name="Route">Tells the inlets apart if the source's lines reach the component along several <c>forward_to</c>
+/// paths. The first inlet has 0.</param>
 internal readonly record struct HolderKey(string Component, int Route);
 
 /// <summary>Where a stored entry was held.</summary>

@@ -11,8 +11,8 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.json")]
 public sealed record JsonOptions : IStageOptions, IValidated
 {
-    /// <summary>Names of extracted values, with JMESPath expressions. An empty expression is the key
-    /// with the same name.</summary>
+    /// <summary>Maps the name of each value to extract to a JMESPath expression. If the expression is empty, the name
+    /// is used as the expression.</summary>
     [Argument("expressions")]
     public IReadOnlyDictionary<string, string?> Expressions { get; init; } = new Dictionary<string, string?>();
 
@@ -49,8 +49,9 @@ public sealed record JsonOptions : IStageOptions, IValidated
             problems.Warn(argument, $"JMESPath reads \"{expression}\" as arithmetic, not as a key", hint);
     }
 
-    /// <returns>Null for an expression that fails at every line in Promtail and Alloy.</returns>
-    /// <exception cref="ComponentException">The expression is invalid.</exception>
+    /// <returns>Null for an invalid expression that Promtail and Alloy accept at startup and then fail to evaluate on
+    /// every line, such as a call with the wrong number of arguments. It extracts nothing.</returns>
+    /// <exception cref="ComponentException">The expression is invalid in another way.</exception>
     internal static JmesPath? CompileExpression(string stage, string expression) =>
         JmesPath.TryCompile(expression, out var path, out var error, out var isLateInGo) || isLateInGo
             ? path

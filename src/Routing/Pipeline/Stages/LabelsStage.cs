@@ -19,8 +19,8 @@ public enum LabelsSource
 [BlockName("stage.labels")]
 public sealed record LabelsOptions : IStageOptions, IValidated
 {
-    /// <summary>Names of labels, with the names of their sources. An empty source is the one
-    /// with the same name.</summary>
+    /// <summary>Maps the name of each label to the name of the extracted value or structured metadata that it is set
+    /// from. If the second name is empty, the label's own name is used.</summary>
     [Argument("values", Required = true)]
     public IReadOnlyDictionary<string, string?> Values { get; init; } = new Dictionary<string, string?>();
 

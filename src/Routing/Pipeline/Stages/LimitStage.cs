@@ -7,7 +7,8 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.limit")]
 public sealed record LimitOptions : IStageOptions, IValidated
 {
-    /// <summary>The minimum number of values of <see cref="ByLabel"/> that get their own limit.</summary>
+    /// <summary>The default and the lower bound of <see cref="DistinctLabelsMax"/>. Smaller values are raised to
+    /// this.</summary>
     public const int DistinctLabelsMin = 10_000;
 
     /// <summary>Lines per second.</summary>
@@ -18,8 +19,8 @@ public sealed record LimitOptions : IStageOptions, IValidated
     [Argument("burst", Required = true)]
     public int Burst { get; init; }
 
-    /// <summary>Label with a limit for each of its values. When it is empty, there is one
-    /// limit for all lines.</summary>
+    /// <summary>Name of a label. Each value of that label gets its own rate limit, and lines without the label are not
+    /// limited. When it is empty, there is one limit for all lines.</summary>
     [Argument("by_label_name")]
     public string ByLabel { get; init; } = "";
 
@@ -64,10 +65,12 @@ internal sealed class TokenBucket(double rate, int burst)
     private double _credit; // how far the tokens may fall below zero, for all sources alike
     private long _at = long.MinValue;
 
-    /// <summary>Takes a token if there is one.</summary>
+    /// <summary>Takes a token if one is available or can be borrowed.</summary>
     /// <param name="now">A reading of the monotonic clock, in nanoseconds.</param>
-    /// <param name="pause">The <see cref="ReadPause.Length"/> before the batch. The lines may have been written evenly
-    /// during that pause, so they can borrow the tokens of that much time. The next pause repays them.</param>
+    /// <param name="pause">How long Weir paused before it read the batch, in nanoseconds
+    /// (<see cref="ReadPause.Length"/>). Lines that were written evenly during the pause arrive together, so they may
+    /// borrow as many tokens as the bucket gains in that time. The refill during the next pause repays the
+    /// debt.</param>
     public bool TryTake(long now, long pause)
     {
         Refill(now);
@@ -117,7 +120,8 @@ internal sealed class LimitStage(TokenBucket bucket, DropCounter? dropped) : Sta
 
     private readonly Lock _gate = new();
 
-    /// <summary>Returns how many lines can pass without waiting, or else in one turn.</summary>
+    /// <summary>Returns how many lines a source should put into its next batch: as many as can pass now without
+    /// waiting, or as many as the rate allows in one <see cref="Turn"/> if that is more.</summary>
     public int GetLinesMax(long elapsed)
     {
         lock (_gate) return bucket.Measure(Turn, elapsed);

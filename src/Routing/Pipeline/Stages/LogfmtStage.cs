@@ -12,7 +12,8 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.logfmt")]
 public sealed record LogfmtOptions : IStageOptions, IValidated
 {
-    /// <summary>Names of extracted values, with the keys to read. An empty key is the one with the same name.</summary>
+    /// <summary>Maps the name of each value to extract to the logfmt key to read. If the key is empty, the name is used
+    /// as the key.</summary>
     [Argument("mapping")]
     public IReadOnlyDictionary<string, string?> Mapping { get; init; } = new Dictionary<string, string?>();
 

@@ -19,7 +19,8 @@ public sealed record LuhnOptions : IStageOptions, IValidated
     [Argument("replacement")]
     public string Replacement { get; init; } = DefaultReplacement;
 
-    /// <summary>Extracted value to read. When it is not set, the line. The result always becomes the line.</summary>
+    /// <summary>Extracted value to read. When it is not set, the line is read. If the value is a string, it replaces
+    /// the line, even when nothing in it was redacted.</summary>
     [Argument("source")]
     public string? Source { get; init; }
 

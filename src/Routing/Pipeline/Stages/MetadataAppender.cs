@@ -59,7 +59,8 @@ internal readonly ref struct MetadataAppender(StageBatch batch, int entry)
         at.MetadataLength += written;
     }
 
-    /// <summary>Copies all pairs with the new value in its place.</summary>
+    /// <summary>Rewrites the entry's metadata at the end of the arena, with a new value for the pair of this
+    /// name.</summary>
     private void Replace(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         ref var at = ref batch.Lines[entry];

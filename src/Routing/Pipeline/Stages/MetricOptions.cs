@@ -107,15 +107,17 @@ public abstract record MetricOptions : IValidated
 [BlockName("metric.counter")]
 public sealed record CounterOptions : MetricOptions, IMetricOptions
 {
-    /// <summary>Whether it adds 1 or the extracted value.</summary>
+    /// <summary>How a line changes the counter: <c>inc</c> adds 1, and <c>add</c> adds the extracted value.</summary>
     [Argument("action", Required = true)]
     public CounterAction Action { get; init; }
 
-    /// <summary>Whether every line counts, without an extracted value.</summary>
+    /// <summary>Whether every line is counted. Otherwise only lines that have the extracted value <c>source</c> are
+    /// counted.</summary>
     [Argument("match_all")]
     public bool MatchAll { get; init; }
 
-    /// <summary>Whether it adds the length of the line in bytes.</summary>
+    /// <summary>Whether the counter adds the length of each line in bytes. Requires <c>match_all = true</c> and
+    /// <c>action = "add"</c>.</summary>
     [Argument("count_entry_bytes")]
     public bool CountEntryBytes { get; init; }
 

@@ -18,7 +18,8 @@ public sealed record MultilineOptions : IStageOptions, IValidated
     [Range(Min = "0"), Clamped]
     public int LinesMax { get; init; } = 128;
 
-    /// <summary>How long a block waits for its next line. Time that Weir spends waiting does not count.</summary>
+    /// <summary>How long a block waits for its next line before it is sent. Time in which Weir itself is delayed, for
+    /// example by backpressure, does not count.</summary>
     [Argument("max_wait_time")]
     [Range(Min = "1ms"), Clamped]
     public TimeSpan WaitMax { get; init; } = TimeSpan.FromSeconds(3);
@@ -182,8 +183,8 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
         _open--;
     }
 
-    /// <summary>A stream's open block. Between two blocks, it keeps the time, labels and values of the last first
-    /// line.</summary>
+    /// <summary>The block that is being joined for one stream. After a flush, it keeps the time, labels and values of
+    /// the most recent line that matched <c>firstline</c>, for continuation lines that still follow.</summary>
     private sealed class Block(LabelSet labels, HeldEntry head)
     {
         public LabelSet Labels { get; } = labels;

@@ -13,9 +13,10 @@ internal sealed class ReadPause
     /// a file, and a late wakeup.</summary>
     public const long LengthMax = UnixNanoseconds.PerSecond * 3 / 4;
 
-    /// <summary>After a gap between <see cref="LengthMax"/> and this, the pause counts as one
-    /// <see cref="ReadTick.Interval"/>, because a silent connection is polled at that interval for three more seconds.
-    /// After a longer gap, lines are read at once.</summary>
+    /// <summary>The longest gap between two batches after which lines may still have waited to be read. A connection
+    /// that falls silent is polled every <see cref="ReadTick.Interval"/> for three more seconds, so a gap between
+    /// <see cref="LengthMax"/> and this counts as a pause of one such interval. After a longer gap, new lines are read
+    /// at once, so the pause is 0.</summary>
     public const long QuietTime = UnixNanoseconds.PerSecond * 7 / 2;
 
     private long? _readAt;

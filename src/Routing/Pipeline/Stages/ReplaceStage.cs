@@ -169,8 +169,9 @@ internal sealed class ReplaceStage(ReplacePlan plan) : Stage
         private readonly void Extract(int entry, int group, int slot)
         {
             var bound = group * 2;
-            // A group that took no part counts as an empty string. It only has a replacement if some other group
-            // matched the empty string.
+            // A named group that took no part in the match counts as an empty string. If another group matched the
+            // empty string, the named group gets that group's replacement as its extracted value. Otherwise its value
+            // is not set.
             if (_bounds[bound] < 0) bound = FirstEmpty();
             if (bound >= 0) batch.Set(entry, slot, ExtractedValue.Text(_places[bound], _places[bound + 1]));
         }

@@ -11,7 +11,8 @@ public sealed partial class StageBatch
     /// no more than a long one.</summary>
     public const int NamesMax = 512;
 
-    /// <summary>Longest run-time name that is looked up.</summary>
+    /// <summary>The longest name, in bytes, that <see cref="GetNamed"/> looks up. Longer names count as
+    /// absent.</summary>
     public const int NameBytesMax = 1024;
 
     private NamedValue[] _named = [];

@@ -45,7 +45,9 @@ public sealed partial class StageBatch(SlotTable slots)
     /// <summary>Whether no more lines will come, so that stages must release all held lines.</summary>
     public bool Ending { get; private set; }
 
-    /// <summary>The clock by which held lines time out, in nanoseconds. It stops while Weir is delayed.</summary>
+    /// <summary>The current reading, in nanoseconds, of the clock by which held lines time out. That clock stops while
+    /// Weir itself is delayed, for example by backpressure, so that such a delay is not mistaken for a silent
+    /// stream.</summary>
     internal long Silence { get; set; }
 
     internal ReadPause Pause { get; } = new();
@@ -85,7 +87,8 @@ public sealed partial class StageBatch(SlotTable slots)
         _liveCount = count;
     }
 
-    /// <summary>Leaves only the live entries in the batch, in output order, and returns the rented memory.</summary>
+    /// <summary>Leaves only the live entries in the batch, in output order, and gives the rented memory back to the
+    /// pool.</summary>
     public void End()
     {
         Lines.Keep(Live);
@@ -209,7 +212,8 @@ public sealed partial class StageBatch(SlotTable slots)
         return input.HasText;
     }
 
-    /// <summary>Prepares a nested pipeline: the current labels overwrite the extracted values of their names.</summary>
+    /// <summary>Prepares the live entries for the nested stages of a <c>stage.match</c>: each current label of an entry
+    /// overwrites the extracted value of the same name.</summary>
     public void TakeLabelsAsValues()
     {
         foreach (var entry in Live)
@@ -217,7 +221,8 @@ public sealed partial class StageBatch(SlotTable slots)
             var labels = Lines[entry].Labels;
             for (var slot = 0; slot < Slots.Count; slot++)
             {
-                // Values from the old labels must be materialized before the origin is replaced.
+                // An unset slot falls back to the entry's original labels, which are replaced below. So if the current
+                // labels lack the name, call Get, which stores the fallback value in the slot.
                 var now = FromLabel(labels, slot);
                 if (now.Exists) Set(entry, slot, now);
                 else Get(entry, slot);

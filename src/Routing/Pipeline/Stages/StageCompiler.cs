@@ -92,7 +92,7 @@ public sealed class StageCompiler(
     internal void ForgetDroppedByLabel(string label, string value) =>
         Metrics.DroppedLinesByLabel.Remove(component, label, value);
 
-    /// <summary>The counter of lines that a stage failed to process, and that passed unchanged.</summary>
+    /// <summary>The counter of lines that a stage failed to process and passed on.</summary>
     public Metric Failed(string stage, string reason) => Metrics.StageFailures.With(component, stage, reason);
 
     /// <summary>The counter of texts that were cut, by field.</summary>

@@ -10,13 +10,14 @@ internal sealed class StreamClock
     /// <summary>The number of distinct times that are remembered, which takes 256 bytes.</summary>
     public const int TimesMax = 16;
 
-    // A repeated timestamp that may have been evicted gets an offset from this range, in nanoseconds. The range is
-    // above the offsets of its earlier entries, and stays within the millisecond.
+    // When a time repeats after it may have been evicted from the remembered times, its last timestamp is unknown. The
+    // entry then gets an offset of 0.1 to 0.9 ms, given here in nanoseconds. That is far above the 1 ns steps that
+    // earlier entries with that time got, and stays within the same millisecond.
     private const int ResumeOffsetMin = 100_000;
     private const int ResumeOffsets = 800_000;
 
-    // A stream's timestamps count as unparsable after 2000 failures in a row, or after 10 that span 10 s. A stack trace
-    // has fewer lines than the first limit, and arrives faster than the second.
+    // A stream's timestamps count as unparsable after 2000 failures in a row, or after 10 in a row that span 10 s. The
+    // lines of a stack trace have no timestamps either, but they are fewer than 2000 and arrive within 10 s.
     private const int FailuresSlowMin = 10, FailuresFastMin = 2000;
     private const long FailingTimeMin = 10 * UnixNanoseconds.PerSecond;
 
@@ -45,8 +46,9 @@ internal sealed class StreamClock
             return AssignNext();
         }
 
-        // If the time may have been seen and evicted, add an offset based on the stream's entry count, which exceeds
-        // any offset that the time got before.
+        // If the time may have been seen and evicted, add an offset that grows with the stream's entry count, so that
+        // the timestamp differs from those that this time got before. The offset wraps around after ResumeOffsets
+        // entries.
         var offset = isDistinct && MayBeForgotten(time) ? ResumeOffsetMin + _entries % ResumeOffsets : 0;
         Add(time);
         _entries++;

@@ -10,8 +10,8 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.structured_metadata")]
 public sealed record StructuredMetadataOptions : IStageOptions, IValidated
 {
-    /// <summary>Names in the metadata, with the names of their sources. An empty source is the one
-    /// with the same name.</summary>
+    /// <summary>Maps each name in the structured metadata to the name of the extracted value or label that it is set
+    /// from. If the second name is empty, the first is used.</summary>
     [Argument("values")]
     public IReadOnlyDictionary<string, string?> Values { get; init; } = new Dictionary<string, string?>();
 
@@ -19,8 +19,9 @@ public sealed record StructuredMetadataOptions : IStageOptions, IValidated
     [Argument("regex")]
     public string Regex { get; init; } = "";
 
-    /// <summary>Whether it works as in Promtail: extracted values win over labels, and a label with another value
-    /// stays. Otherwise labels win and are removed, as in Alloy.</summary>
+    /// <summary>Decides what happens when a label and an extracted value have the same name but different values. If
+    /// true, the extracted value becomes the metadata and the label stays, as in Promtail. Otherwise the label becomes
+    /// the metadata and is removed, as in Alloy.</summary>
     [Argument("keep_differing_labels")]
     public bool KeepDifferingLabels { get; init; }
 

@@ -4,7 +4,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary><c>stage.tenant</c> sets the tenant of the entry. One of the arguments is needed.</summary>
+/// <summary><c>stage.tenant</c> sets the tenant of the entry. Exactly one of <c>label</c>, <c>source</c> and
+/// <c>value</c> is required.</summary>
 [BlockName("stage.tenant")]
 public sealed record TenantOptions : IStageOptions, IValidated
 {

@@ -45,7 +45,8 @@ public sealed record TruncateRule : IValidated
     [Argument("suffix")]
     public string Suffix { get; init; } = "";
 
-    /// <summary>Names of labels, metadata or extracted values to truncate. When it is empty, all of them.</summary>
+    /// <summary>Names of labels, metadata or extracted values to truncate. When it is empty, the rule applies to all
+    /// labels, to all metadata, or to all extracted values whose names a stage mentions.</summary>
     [Argument("sources")]
     public IReadOnlyList<string> Sources { get; init; } = [];
 

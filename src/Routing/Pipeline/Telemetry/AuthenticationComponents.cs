@@ -83,7 +83,7 @@ public sealed record BasicClientOptions
     [Argument("password")]
     public Secret Password { get; init; } = new("");
 
-    /// <summary>A file with the name, read for each request. It overrides <c>username</c>.</summary>
+    /// <summary>A file with the user name, read for each request. It overrides <c>username</c>.</summary>
     [Argument("username_file")]
     public string UsernameFile { get; init; } = "";
 
@@ -194,19 +194,18 @@ public sealed record HeaderHandlerOptions : IValidated
     [Argument("value")]
     public Secret? Value { get; init; }
 
-    /// <summary>The header of the received request that has the value. The receiver needs
+    /// <summary>Name of a header of the received request, whose value is forwarded in this header. The receiver needs
     /// <c>include_metadata</c>.</summary>
     [Argument("from_context")]
     public string FromContext { get; init; } = "";
 
-    /// <summary>
-    /// <c>username</c>: the value is the user that the receiver's <c>otelcol.auth.basic</c> authenticated.
-    /// </summary>
+    /// <summary>Set it to <c>username</c>, the only supported value, to forward the name of the user that the
+    /// receiver's <c>otelcol.auth.basic</c> authenticated.</summary>
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
-    /// <summary><c>insert</c> sets a header that <c>headers</c> of the client lacks, <c>update</c> one that it has,
-    /// <c>upsert</c> both.</summary>
+    /// <summary><c>insert</c> sets the header only if the client's <c>headers</c> argument lacks it, <c>update</c> only
+    /// if that argument has it, and <c>upsert</c> in both cases. <c>delete</c> removes the header.</summary>
     [Argument("action")]
     public HeaderAction Action { get; init; }
 
