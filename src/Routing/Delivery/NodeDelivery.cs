@@ -16,6 +16,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery;
 
+// Not split: it is the public entry to the delivery path, and leaves the work to the parts that it creates.
 /// <summary>The delivery path of a node: destinations, the committer, the spool, and the lanes after it.</summary>
 /// <remarks>A process has one. A reload replaces runners, but keeps the lanes and their backlogs. The lock protects
 /// only the list of destinations: the lanes belong to <see cref="LaneSet"/>.</remarks>

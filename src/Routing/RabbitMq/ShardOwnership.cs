@@ -9,6 +9,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
+// Not split: its parts share one lock, one broker session and one lifetime.
 /// <summary>The ownership of a shard during one session. It takes fragments from the queue, gives them to the lanes,
 /// and acknowledges those that all lanes have finished.</summary>
 internal sealed partial class ShardOwnership : IDisposable

@@ -7,6 +7,7 @@ using Weir.Routing.Pipeline.Process;
 
 namespace Weir.Node.Sources.Push;
 
+// Not split: one lock protects the queued, unconfirmed and deferred pushes, which move between those lists.
 /// <summary>Feeds pushes to the pipeline one at a time, and reports when each is durable.</summary>
 /// <remarks>Each batch gets a sequence number, which serves as the source's position. Once that position is committed
 /// to the spool, the batch's lines are durable. Lines that stages still hold are stored with the position.</remarks>

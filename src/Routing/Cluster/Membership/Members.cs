@@ -6,6 +6,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Cluster.Membership;
 
+// Not split: one lock protects the states of the nodes, and the lists of writers that follow from them.
 /// <summary>The latest state of every node that this node knows, including itself. Thread-safe.</summary>
 public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time) : ILiveWriters, IWorkSharing
 {

@@ -7,6 +7,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Committing;
 
+// Not split: one loop owns the waiting fragments, their positions and the commit in progress.
 /// <summary>Commits fragments, positions, acknowledgements and dead letters to the spool in groups.</summary>
 /// <remarks>
 /// A position is committed with, or after, the last fragment that has its lines, and no fragment is committed before

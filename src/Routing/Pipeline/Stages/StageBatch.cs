@@ -6,6 +6,7 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Pipeline.Stages;
 
+// Not split: its arrays are indexed by the same entries, and are rented, grown and returned together.
 /// <summary>A batch while the stages process it: its entries, which of them are still live and in what order, and their
 /// extracted values.</summary>
 /// <remarks>The values form a table, with a row for each entry and a column for each name that is known when the

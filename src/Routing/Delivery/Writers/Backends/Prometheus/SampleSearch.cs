@@ -7,6 +7,7 @@ using Weir.Routing.Delivery.Writers.Searching;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
+// Not split: its steps share the state of one search. The independent searches are separate types already.
 /// <summary>Finds out which samples of a push a remote write endpoint has stored, after it has rejected the push. Such
 /// an endpoint cannot be queried.</summary>
 /// <remarks>An endpoint accepts the samples of a series only in order, and accepts a repeat only of the newest one. The
