@@ -1,14 +1,22 @@
 using System.CommandLine;
+using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Monitoring;
 
 /// <summary><c>weir reload</c> makes a node reload its configuration, and prints any errors.</summary>
 internal static class ReloadCommand
 {
+    private static readonly string[] ClosedPortCodes =
+    [
+        ListenerFaults.AddressInUse.Code, ListenerFaults.PortDenied.Code, ListenerFaults.AddressUnavailable.Code,
+        ListenerFaults.SocketMismatch.Code, ListenerFaults.CredentialsUnusable.Code,
+    ];
+
     public static Command Create()
     {
         var options = new AdminClient.Options();
@@ -19,10 +27,35 @@ internal static class ReloadCommand
             var (isDone, text) = await client.PostTextAsync(ProbePaths.Reload, token);
             var output = isDone ? client.Output : client.Errors;
             foreach (var line in text.Split('\n')) output.WriteLine(Readable.Line(line));
+            if (isDone) await PrintClosedPortsAsync(client, token);
             await PrintIdleSettingsAsync(options.HasAddress(parsed), client);
             return isDone ? ExitCodes.Done : ExitCodes.Failed;
         }, cancel));
         return command;
+    }
+
+    /// <summary>Names the listeners that cannot listen. They do not fail a reload, because they keep trying.</summary>
+    private static async Task PrintClosedPortsAsync(AdminClient client, CancellationToken cancel)
+    {
+        try
+        {
+            using var components = JsonDocument.Parse(await client.GetTextAsync("/api/v1/components", cancel));
+            foreach (var component in components.RootElement.EnumerateArray())
+            {
+                // Releases up to 0.3.0 have no fault codes.
+                if (!component.GetProperty("health").TryGetProperty("faults", out var faults)) continue;
+                foreach (var fault in faults.EnumerateArray())
+                {
+                    if (!ClosedPortCodes.Contains(fault.GetProperty("code").ToString())) continue;
+                    var text = $"{fault.GetProperty("cause")}; {fault.GetProperty("remedy")}";
+                    client.Errors.WriteLine(Readable.Line($"weir: warning: {component.GetProperty("id")}: {text}"));
+                }
+            }
+        }
+        catch (Exception failed) when (failed is AdminRefusalException or HttpRequestException or JsonException)
+        {
+            // The reload has succeeded, even if this caller may not list the components.
+        }
     }
 
     /// <summary>If the node is the local service, names the variables that the reload has not applied.</summary>
