@@ -1,6 +1,7 @@
 """Provokes faults whose remedy is a shell command, and runs it as printed: in a unit that Weir has taken over, and then
 in the packaged service. See ../test.sh."""
 import collections
+import glob
 import json
 import os
 import re
@@ -18,9 +19,9 @@ UNITS = "/etc/systemd/system"
 JOURNAL = "/var/log/other-journal"
 CAP_SYS_NICE = 1 << 23
 
-Way = collections.namedtuple("Way", "unit configuration")
-TAKEN_OVER = Way("alloy", "/etc/alloy/config.alloy")
-PACKAGE = Way("weir", "/etc/weir/config.alloy")
+Way = collections.namedtuple("Way", "unit configuration storage")
+TAKEN_OVER = Way("alloy", "/etc/alloy/config.alloy", "/var/lib/alloy/data-alloy/weir")
+PACKAGE = Way("weir", "/etc/weir/config.alloy", "/var/lib/weir")
 
 # Like Alloy's own unit, it does not limit the bounding set.
 ALLOY = """[Service]
@@ -56,10 +57,16 @@ def exporter(kind, body):
         }}\n"""
 
 
+def files(pattern):
+    return source("file", f'targets = [{{__path__ = "{pattern}"}}]\nfile_match {{ enabled = true }}')
+
+
 # Groups come first, because the last capabilities would also end their faults.
 FAULTS = {
     "docker.socket_denied": f'discovery.docker "t" {{ host = "unix://{standins.DOCKER}" }}\n',
     "journal.denied": source("journal", f'path = "{JOURNAL}"'),
+    "file.folder_unreadable": files("/srv/shop/*.log"),
+    "file.denied": files("/srv/app.log"),
     "file.hidden": source("file", 'targets = [{__path__ = "/tmp/app.log"}]'),
     "listener.port_denied": source("syslog", 'listener { address = "127.0.0.1:514" }'),
     "exporter.icmp_denied": exporter("blackbox", """config = "{modules: {m: {prober: icmp, timeout: 1s}}}"
@@ -92,7 +99,7 @@ def configure(way, text):
 
 
 def prepare():
-    for group in "engine", "other-journal":
+    for group in "engine", "other-journal", "shop", "app":
         run("addgroup", "--system", "--quiet", group)
     standins.start()
     shutil.chown(standins.DOCKER, group="engine")
@@ -100,6 +107,9 @@ def prepare():
     run("journalctl", "--sync")
     run("sh", "-c", f"install -D -m 640 -g other-journal -t {JOURNAL} /*/log/journal/*/system.journal")
     write("/tmp/app.log", "a line\n")
+    for path in "/srv/shop/a.log", "/srv/app.log", *(f"/srv/many/{number}.log" for number in range(300)):
+        write(path, "a line\n")
+    run("sh", "-c", "chgrp shop /srv/shop && chmod 750 /srv/shop && chgrp app /srv/app.log && chmod 640 /srv/app.log")
     write("/etc/private/a.prom", "private 1\n")
     os.chmod("/etc/private", 0o700)
 
@@ -108,6 +118,8 @@ def grant_privileges(way):
     for code, text in FAULTS.items():
         configure(way, text)
         remedy = await_remedy(code)
+        # systemd refuses a sixth start within ten seconds, which only a script can reach.
+        run("systemctl", "reset-failed", way.unit)
         started = show(way.unit, "InvocationID")
         follow_remedies(remedy)
         check(f"{way.unit}: its remedy restarts this unit", show(way.unit, "InvocationID") != started)
@@ -129,6 +141,51 @@ def correct_a_variable(way):
     write("/etc/weir/environment", "")
     follow_remedies(remedy)
     check(f"{way.unit}: its remedy applies the file", not find_remedy("variable.incomplete"))
+
+
+def raise_open_files(way):
+    drop_in = f"{UNITS}/{way.unit}.service.d/override.conf"
+    write(drop_in, "[Service]\nLimitNOFILE=256\n")
+    run("sh", "-c", f"systemctl daemon-reload && systemctl restart {way.unit}")
+    configure(way, files("/srv/many/*.log"))
+    *lines, edit, restart = re.findall(r"`([^`]+)`", await_remedy("file.no_descriptors"))
+    # This is what `systemctl edit` does. The command itself needs a terminal.
+    check(f"{way.unit}: its remedy edits this unit", edit == f"sudo systemctl edit {way.unit}")
+    write(drop_in, "\n".join([*lines, ""]))
+    run("systemctl", "daemon-reload")
+    follow_remedies(f"`{restart}`")
+    check(f"{way.unit}: all files are read", wait(lambda: count_open_logs(way) == 300, every=0.5) is not None)
+    os.remove(drop_in)
+    run("systemctl", "daemon-reload")
+    configure(way, "")
+
+
+def count_open_logs(way):
+    descriptors = glob.glob(f"/proc/{show(way.unit, 'MainPID')}/fd/*")
+    return len({path for path in map(os.readlink, descriptors) if re.fullmatch(r"/srv/many/\d+\.log", path)})
+
+
+def leave_a_broker(way):
+    run("install", "-m", "600", "-o", way.unit, "/dev/null", f"{way.storage}/spool/handovers.db-wal")
+    run("install", "-m", "600", "-o", way.unit, "/dev/null", f"{way.storage}/spool/epochs")
+    run("systemctl", "restart", way.unit)
+    follow_remedies(await_remedy("broker.abandoned").partition("on this node")[2])
+    check(f"{way.unit}: broker.abandoned has ended", wait(lambda: not find_remedy("broker.abandoned")) is not None)
+    check(f"{way.unit}: its files are gone", not glob.glob(f"{way.storage}/spool/handovers.db*"))
+
+
+def restore_as_root(way):
+    """Alloy's storage path is relative to its working directory."""
+    drop_in = f"{UNITS}/{way.unit}.service.d/override.conf"
+    write(drop_in, "[Service]\nRestart=no\n")
+    run("sh", "-c", f"systemctl daemon-reload && systemctl stop weir.socket {way.unit}")
+    run("chown", "-R", "root", f"{way.storage}/spool")
+    attempt("systemctl", "start", way.unit)
+    said = check_refusal(f"{way.unit}: the status names the owner of the spool", "chown", "weir", "status")
+    os.remove(drop_in)
+    restart, _, log = said.partition("\n")
+    follow_remedies(log + restart)
+    check(f"{way.unit}: its remedy lets the unit start", is_healthy())
 
 
 def crash(way):
@@ -221,8 +278,11 @@ def start_on_a_taken_port():
 def provoke_faults(way):
     grant_privileges(way)
     correct_a_variable(way)
+    raise_open_files(way)
+    leave_a_broker(way)
     crash(way)
     fail_to_start(way)
+    restore_as_root(way)
 
 
 prepare()

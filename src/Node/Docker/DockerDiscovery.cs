@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources;
 using Weir.Routing.Pipeline.Components;
 
@@ -42,7 +43,7 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
             var running = new DiscoveryRun(Host, options, engine, _running)
             {
                 IsOptional = IsDefault(),
-                OwnId = OwnContainer.Read(),
+                OwnId = OwnContainerId.Read(),
             };
             _running = running;
             await running.RunAsync(either);

@@ -1,4 +1,5 @@
 using Weir.Node.Features;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources;
 
 namespace Weir.Node.Docker;
@@ -15,7 +16,7 @@ internal sealed class DockerFeature(AlloyStorage alloy, Func<bool> isBuiltIn) : 
         },
         ["loki.source.docker"] = host => new DockerSource(
             host, node.Positions, options => DockerEngine.Connect(options.Host, options.Http, node.Time),
-            OwnContainer.Read()) { Alloy = alloy, IsDefault = IsDefault },
+            OwnContainerId.Read()) { Alloy = alloy, IsDefault = IsDefault },
     };
 
     private bool IsDefault() => isBuiltIn() && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("DOCKER_HOST"));

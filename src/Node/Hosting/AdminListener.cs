@@ -4,6 +4,7 @@ using Weir.Node.Configuration;
 using Weir.Node.Docker;
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Settings;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
@@ -47,7 +48,7 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
             // If Promtail's file sets a listen address, its targets are expected to be readable remotely.
             TargetsArePublic = settings.Dialect == Dialect.Promtail && early?.ListenAddress is { Length: > 0 },
             AllowsSidecarReload = settings.Dialect == Dialect.Alloy,
-            StoredToken = needsStoredToken ? StoredToken.Open(settings.SpoolPath, OwnContainer.Read(), log) : null,
+            StoredToken = needsStoredToken ? StoredToken.Open(settings.SpoolPath, OwnContainerId.Read(), log) : null,
             Metrics = metrics,
             Log = log,
         };

@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Spool;
 
@@ -74,8 +76,12 @@ internal static partial class StorageFolder
         }
 
         CheckSpoolOwner(path);
-        foreach (var kept in ListUsed(path)) CloseContent(kept);
+        foreach (var kept in ListUsed(path)) CloseContent(kept, ResolveFolderOf(kept));
     }
+
+    /// <summary>Whether the storage has a membership in a fleet.</summary>
+    public static bool HasJoined(string path) =>
+        Directory.Exists(Path.Combine(path, Cluster.Enrolment.Membership.FolderName));
 
     /// <summary>Whether this process may create files in an existing folder.</summary>
     public static bool IsWritable(string folder) => Access(folder, ReadWriteSearch) == 0;
@@ -118,7 +124,7 @@ internal static partial class StorageFolder
         foreach (var kept in ListUsed(path))
         {
             if (OwnerOf(kept, LibC.AtNoFollow) is not Root and var owner && owner != LibC.EffectiveUser())
-                throw OfAnotherUser(kept, owner, $"chown -R {LibC.EffectiveUser()} {kept}");
+                throw OfAnotherUser(kept, owner, ResolveFolderOf(kept));
         }
 
         log.Write(LogSeverity.Info, Part,
@@ -141,7 +147,7 @@ internal static partial class StorageFolder
 
         // Suggest a subfolder only if that abandons no backlog, and this user may create it.
         var isNew = Access(path, ReadWriteSearch) == 0 && !HasSpool(path);
-        throw OfAnotherUser($"the storage path {path}", owner, $"chown -R {user} {path}",
+        throw OfAnotherUser($"the storage path {path}", owner, Resolve(path),
             isNew ? $", or specify a subfolder for Weir to create (--storage.path={Inside(path)})" : "");
     }
 
@@ -152,13 +158,28 @@ internal static partial class StorageFolder
         var spool = Path.Combine(path, Spool);
         if (!HasSpool(path) || IsWritable(spool)) return;
         var owner = OwnerOf(spool);
-        var user = LibC.EffectiveUser();
-        if (owner != user) throw OfAnotherUser(spool, owner, $"chown -R {user} {path}");
+        if (owner != LibC.EffectiveUser()) throw OfAnotherUser(spool, owner, Resolve(path));
     }
 
-    private static IOException OfAnotherUser(string what, uint owner, string command, string alternative = "") => new(
+    private static IOException OfAnotherUser(string what, uint owner, string target, string alternative = "") => new(
         $"{what} belongs to user {owner}, so weir (user {LibC.EffectiveUser()}) cannot protect its data from other "
-        + $"users: change the owner to weir's user ({command}){alternative}");
+        + $"users: {DescribeChown(target)}{alternative}");
+
+    private static string DescribeChown(string target)
+    {
+        var chown = $"chown -R {LibC.EffectiveUser()} {ShellWord.Quote(target)}";
+        var command = InstallationSteps.RunAsRoot(OwnInstallation.Current, chown, OwnContainerId.Read());
+        return $"change the owner to weir's user with `{command}`";
+    }
+
+    /// <summary>Returns the path for a command. The user's shell has another working directory, and <c>chown -R</c>
+    /// does not follow a symbolic link, such as <see cref="OfService"/> after a move.</summary>
+    private static string Resolve(string path) => FileOwnership.Find(path)?.RealPath ?? Path.GetFullPath(path);
+
+    /// <summary>Like <see cref="Resolve"/>, but does not follow the entry itself, which another user may have
+    /// made.</summary>
+    private static string ResolveFolderOf(string entry) =>
+        Path.Combine(Resolve(Path.GetDirectoryName(entry)!), Path.GetFileName(entry));
 
     private static IOException WritableByOthers(string path, UnixFileMode mode) => new(
         $"other users can write to the storage path {path} (mode {Octal(mode)}), and it contains unrelated files: give "
@@ -175,7 +196,7 @@ internal static partial class StorageFolder
         if ((mode & Others) == 0) return;
         if (!isShared)
         {
-            Close(path, OwnersFolder);
+            Close(path, OwnersFolder, Resolve(path));
             log.Write(LogSeverity.Warn, Part,
                 "the storage path was accessible to other users: restricted its permissions",
                 new("path", path), new("mode_before", Octal(mode)), new("mode", Octal(OwnersFolder)));
@@ -190,17 +211,19 @@ internal static partial class StorageFolder
         }
     }
 
-    private static void CloseContent(string path)
+    /// <inheritdoc cref="Close" path="/param"/>
+    private static void CloseContent(string path, string top)
     {
         if (Directory.Exists(path))
         {
-            Close(path, OwnersFolder);
-            foreach (var entry in Directory.EnumerateFileSystemEntries(path)) CloseContent(entry);
+            Close(path, OwnersFolder, top);
+            foreach (var entry in Directory.EnumerateFileSystemEntries(path)) CloseContent(entry, top);
         }
-        else if (File.Exists(path)) Close(path, OwnersFile);
+        else if (File.Exists(path)) Close(path, OwnersFile, top);
     }
 
-    private static void Close(string path, UnixFileMode mode)
+    /// <param name="top">The path whose owner the remedy changes, so that one command fixes all files in it.</param>
+    private static void Close(string path, UnixFileMode mode, string top)
     {
         var before = File.GetUnixFileMode(path);
         if ((before & Others) == 0) return;
@@ -213,9 +236,10 @@ internal static partial class StorageFolder
             // Accept a file that a run as root left behind, and that the volume shares with its group (fsGroup).
             if (OwnerOf(path) == Root && before.HasFlag(UnixFileMode.GroupWrite)
                 && !before.HasFlag(UnixFileMode.OtherWrite)) return;
+            // The file belongs to another user, so a chmod alone would lock Weir out too.
             throw new IOException(
-                $"{path} is accessible to other users (mode {Octal(before)}) and weir cannot restrict it: run chmod "
-                + $"{Octal(mode)} on it, or change the owner to weir's user (chown {LibC.EffectiveUser()})");
+                $"{path} is accessible to other users (mode {Octal(before)}) and weir cannot restrict it: "
+                + DescribeChown(top));
         }
     }
 

@@ -33,6 +33,23 @@ public sealed class StorageOwnerTests : SinkTrial
         await weir.SaidAsync($"chown -R 12345 {Data}");
     }
 
+    /// <summary>The user's shell has another working directory, and chown does not follow a link.</summary>
+    [Fact]
+    public async Task The_remedy_for_a_file_of_root_has_the_real_path_of_the_spool()
+    {
+        File.SetUnixFileMode(Folder, (UnixFileMode)0b111_101_101);
+        Directory.CreateDirectory($"{Data}/spool");
+        await Process.Start("chown", ["-R", "12345", Data]).WaitForExitAsync();
+        File.WriteAllText($"{Data}/spool/node-id", "");
+        File.SetUnixFileMode($"{Data}/spool/node-id", (UnixFileMode)0b110_100_100);
+        File.CreateSymbolicLink($"{Folder}/link", Data);
+
+        await using var weir = WeirProcess.RunAs(
+            "setpriv", Folder, "--reuid=12345", "--clear-groups", WeirProcess.Binary, "run", "--storage.path=link");
+
+        await weir.SaidAsync($"chown -R 12345 {Data}/spool`");
+    }
+
     [Fact]
     public async Task Positions_that_only_root_can_read_are_awaited_across_a_restart()
     {

@@ -95,6 +95,53 @@ public sealed class InstallationTests : IDisposable
         Assert.Equal("true", node.Fit(ExporterFaults.ProcessesDenied.Create())[fact]);
     }
 
+    [Theory]
+    [InlineData("TakenOver", "app", "7", "`sudo usermod -aG app agent && sudo systemctl restart alloy`")]
+    [InlineData("TakenOver", "", "7", "/read-all.conf && ")]
+    [InlineData("TakenOver", "", "", "the user agent ")]
+    [InlineData("Container", "", "7", "--group-add 7 ")]
+    [InlineData("Container", "", "", "`user: root`")]
+    [InlineData("Pod", "", "7", "the group 7 to supplementalGroups")]
+    public void A_denied_log_names_the_least_access_that_is_enough(string kind, string group, string id, string part)
+    {
+        var node = kind == "TakenOver" ? TakenOver : new Installation(Enum.Parse<InstallationKind>(kind));
+
+        foreach (var denial in new[] { FileFaults.Denied, FileFaults.FolderUnreadable, FileFaults.Skipped })
+        {
+            var remedy = node.Fit(denial.Create("/a").With("group", group).With("gid", id)).Remedy;
+
+            Assert.Contains(part, remedy);
+            Assert.Equal(part.Contains("read-all") || part.Contains("the user"), remedy.Contains("read-all.conf"));
+        }
+    }
+
+    [Theory]
+    [InlineData(1024, "`LimitNOFILE=65536`")]
+    [InlineData(65536, "`LimitNOFILE=131072`")]
+    public void A_shortage_of_descriptors_names_a_higher_limit(int limit, string line) =>
+        Assert.Contains(line, TakenOver.Fit(FileFaults.NoDescriptors.Create().With("limit", limit)).Remedy);
+
+    [Theory]
+    [InlineData("Package", "`sudo sh -c 'cd /spool && rm -f a b*'`")]
+    [InlineData("Container", "`cd /spool && rm -f a b*`")]
+    public void Files_in_the_storage_are_deleted_by_a_shell_that_may_enter_it(string kind, string command)
+    {
+        var node = new Installation(Enum.Parse<InstallationKind>(kind));
+
+        Assert.Contains(command, node.Fit(BrokerFaults.Abandoned.Create("/spool").With("files", "a b*")).Remedy);
+    }
+
+    [Theory]
+    [InlineData("Package", "sudo chown")]
+    [InlineData("Container", "docker run --rm --user 0 --volumes-from 0123456789ab --entrypoint= "
+        + "$(docker inspect -f '{{.Image}}' 0123456789ab) chown")]
+    public void The_owner_of_the_storage_can_be_changed_while_the_node_is_down(string kind, string command)
+    {
+        var node = new Installation(Enum.Parse<InstallationKind>(kind));
+
+        Assert.Equal(command, InstallationSteps.RunAsRoot(node, "chown", "0123456789abcdef"));
+    }
+
     private static string Receive(Installation sender, FaultKind kind) =>
         FaultMessages.Read(FaultMessages.Write(sender.Fit(kind.Create("a").With("durable", "b")))).Remedy;
 

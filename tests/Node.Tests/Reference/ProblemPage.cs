@@ -47,7 +47,14 @@ internal static class ProblemPage
     private static string Describe(FaultKind kind, string name)
     {
         if (name.StartsWith(InstallationSteps.Prefix, StringComparison.Ordinal))
-            return InstallationSteps.Find(name, kind.Create("SUBJECT").With("durable", "DURABLE"));
+        {
+            var fault = kind.Create("SUBJECT").With("durable", "DURABLE").With("files", "FILES");
+            var step = InstallationSteps.Find(name, fault);
+            // A step that needs a known installation is shown as the package has it.
+            return step.Length > 0
+                ? step : InstallationSteps.Find(name, Installation.Package.Fit(fault.With("group", "GROUP")));
+        }
+
         return name.StartsWith(SettingNames.Prefix, StringComparison.Ordinal)
             ? SettingNames.Find(name).Replace("__", @"\_\_") : name.ToUpperInvariant();
     }

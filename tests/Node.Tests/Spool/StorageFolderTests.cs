@@ -114,7 +114,7 @@ public sealed class StorageFolderTests : IDisposable
         var foreign = Assert.Throws<IOException>(Prepare);
 
         Assert.Contains($"move {Storage}/spool into it", open.Message, StringComparison.Ordinal);
-        Assert.EndsWith($"(chown -R 0 {Storage})", foreign.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"chown -R 0 {Storage}`", foreign.Message, StringComparison.Ordinal);
     }
 
     private void Prepare() => StorageFolder.Prepare(Storage, new ProcessLog(_output, TimeProvider.System));

@@ -41,7 +41,8 @@ internal static class UnitRemedy
                 + $"`{Reload}sudo systemctl start {quoted}`; if it is no longer needed, stop and disable its timer, or "
                 + "remove the unit.",
             NotRunning => $"Read its state with `systemctl status {quoted}`. {ForCrashes(unit)}",
-            Unloadable => $"Find the error with `sudo systemd-analyze verify {quoted}`. Fix it, and run "
+            // Without --man=no, a unit that names a manual page is an error on a server that has no man.
+            Unloadable => $"Find the error with `sudo systemd-analyze verify --man=no {quoted}`. Fix it, and run "
                 + $"`{Reload}sudo systemctl start {quoted}`. If it is no longer needed, disable it.",
             LeftDown => $"Fix the cause, and run `{Reload}sudo systemctl start {quoted}`. If it should stay down, run "
                 + $"`sudo systemctl stop {quoted}`.",

@@ -273,7 +273,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         KubernetesException { Status: 0 or HttpStatusCode.Unauthorized } api => api.ToFault(context.Api.Host),
         KubernetesException { Status: HttpStatusCode.Forbidden } =>
             KubernetesFaults.LogForbidden.Create(target.Name).With("error", failure.Message),
-        _ => KubernetesFaults.LogUnreadable.Create(target.Name).With("error", failure.Message),
+        _ => KubernetesFaults.LogUnreadable.Create(target.Name).With("error", failure.Message)
+            .With("namespace", target.Namespace).With("pod", target.Pod).With("container", target.Container),
     };
 
     /// <summary>Whether the container's last run has ended, as in a crash loop.</summary>

@@ -92,8 +92,8 @@ internal static class FileErrors
     {
         LibC.ErrorNotFound or LibC.ErrorNotDirectory => FileFaults.Missing.Create(path),
         LibC.ErrorAccess or LibC.ErrorNotPermitted => FileFaults.Denied.Create(path),
-        LibC.ErrorFilesOpenByProcess or ErrorFilesOpenBySystem =>
-            FileFaults.NoDescriptors.Create(path).With("system", error == ErrorFilesOpenBySystem),
+        LibC.ErrorFilesOpenByProcess => FileFaults.NoDescriptors.Create(path).With("limit", OpenFilesLimit.Read()),
+        ErrorFilesOpenBySystem => FileFaults.NoDescriptors.Create(path).With("system", true),
         LibC.ErrorIsDirectory => FileFaults.IsDirectory.Create(path),
         _ => FileFaults.Unreadable.Create(path).With("error", Marshal.GetPInvokeErrorMessage(error)),
     };

@@ -160,7 +160,7 @@ internal sealed class UnitEnvironment
         {
             yield return new IdleSetting(
                 IdleReason.NotRead, $"{WeirVariables.Options} has no effect, because {_unit.Name} has its own command",
-                $"add the flags to {node.FlagsPlace} and run `{node.ReloadAndRestartCommand}`, or run "
+                $"move its flags to {node.FlagsPlace} and run `{node.ReloadAndRestartCommand}`, or run "
                 + $"`sudo weir takeover {node.Unit} --finish`");
         }
 

@@ -68,7 +68,7 @@ internal sealed class FileMatches
         foreach (var fault in result.Faults)
         {
             var isSuspected = result.NeedsAllFolders && fault.Kind == FileFaults.Skipped;
-            Faults.Add(isSuspected ? FileFaults.FolderUnreadable.Create(fault.Subject) : fault);
+            Faults.Add(isSuspected ? fault.ChangeKind(FileFaults.FolderUnreadable) : fault);
             if (isSuspected) Suspected.Add(Faults[^1]);
         }
 

@@ -346,7 +346,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         {
             var skipped = GlobHealth.FindSkipped(_shown, ListOrigins(matches, options), Labels);
             faults.AddRange(remarks.Where(one => !PrivateTmp.Hides(one.Tail.Path))
-                .Select(one => skipped.Contains(one.Tail) ? FileFaults.Skipped.Create(one.Tail.Path) : one.Fault!));
+                .Select(one => skipped.Contains(one.Tail) ? one.Fault!.ChangeKind(FileFaults.Skipped) : one.Fault!));
         }
 
         // A hidden positions file is only a warning. The host may have no such file, and waiting for it would leave all

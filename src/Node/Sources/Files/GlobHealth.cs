@@ -23,7 +23,7 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
         var isBrieflyEmpty = _hasMatched && _emptySince is { } since && time.GetElapsedTime(since) < patience;
         if (!isBrieflyEmpty) return FindFaults(matches, patterns, tmp, expectsFiles && !matches.IsIncomplete);
         return FindFaults(matches, patterns, tmp, expectsFiles: false)
-            .ConvertAll(fault => matches.Suspected.Contains(fault) ? FileFaults.Skipped.Create(fault.Subject) : fault);
+            .ConvertAll(fault => matches.Suspected.Contains(fault) ? fault.ChangeKind(FileFaults.Skipped) : fault);
     }
 
     /// <param name="expectsFiles">False if old files are skipped on purpose, or if no scan was made.</param>

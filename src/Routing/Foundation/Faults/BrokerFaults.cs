@@ -26,8 +26,9 @@ internal static class BrokerFaults
     {
         Meaning = "The virtual host does not exist, or the user has no permissions for it.",
         Cause = "{subject} denies access to the virtual host \"{vhost}\"",
-        Remedy = "create it (rabbitmqctl add_vhost), grant the user permissions (rabbitmqctl set_permissions), or "
-            + "change the path of the broker's URL",
+        Remedy = "on the broker, create it with `sudo rabbitmqctl add_vhost {vhost}`, and grant Weir's user access "
+            + "with `sudo rabbitmqctl set_permissions -p {vhost} NAME '.*' '.*' '.*'`; or change the path of the "
+            + "broker's URL",
         Summary = "{count:node} cannot publish to the broker: new data stays in the spools",
         Runbook = "WeirBrokerTakesNothing",
     };
@@ -45,7 +46,7 @@ internal static class BrokerFaults
     {
         Meaning = "RabbitMQ has a memory or disk alarm. New data stays in the spools.",
         Cause = "the broker blocks publishing: {error}",
-        Remedy = "free memory or disk space on the broker's host (`rabbitmq-diagnostics alarms`)",
+        Remedy = "free memory or disk space on the broker's host (`sudo rabbitmq-diagnostics alarms`)",
         Summary = "{count:node} cannot publish to the broker: new data stays in the spools",
         Runbook = "WeirBrokerTakesNothing",
     };
@@ -115,7 +116,7 @@ internal static class BrokerFaults
     {
         Meaning = "The node used RabbitMQ before, and was started without it.",
         Cause = "undelivered lines may remain in RabbitMQ",
-        Remedy = "run a writer with the former broker until `rabbitmqctl list_queues` shows empty queues, then on this "
-            + "node `cd {subject} && rm -f {files:words}`",
+        Remedy = "run a writer with the former broker until `sudo rabbitmqctl list_queues` on the broker shows empty "
+            + "queues (add -p for a virtual host); then, on this node, {step_delete_files}",
     };
 }

@@ -3,6 +3,9 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of the <c>prometheus.exporter</c> components.</summary>
 internal static class ExporterFaults
 {
+    private const string CheckEngine =
+        "[[{is_denied:unless}check that Docker is running and that Weir's user can access its socket]]";
+
     public static readonly FaultKind ProcfsMissing = new("exporter.procfs_missing", FaultLevel.Error)
     {
         Meaning = "The proc file system is not at the expected path.",
@@ -64,7 +67,7 @@ internal static class ExporterFaults
     {
         Meaning = "prometheus.exporter.cadvisor cannot list Docker's containers.",
         Cause = "cgroup metrics have no container names: {error}",
-        Remedy = "check that Docker is running and that Weir's user can access its socket (group docker); "
-            + FaultText.RestartForGroup,
+        Remedy = CheckEngine + "[[{is_denied:if}{step_join_docker}]]",
+        PodRemedy = CheckEngine + "[[{is_denied:if}add the ID of the socket's group " + FaultText.AddPodGroup + "]]",
     };
 }

@@ -82,6 +82,9 @@ internal sealed record Fault(FaultKind Kind, string Subject)
     /// <summary>Adds a fact that only selects an optional part of a template.</summary>
     public Fault With(string name, bool isSet) => With(name, isSet ? "true" : null);
 
+    /// <summary>Returns a fault of another kind, with this one's subject and facts.</summary>
+    public Fault ChangeKind(FaultKind kind) => new(kind, Subject) { Facts = Facts };
+
     /// <summary>Makes the remedy name the settings of a component, in the syntax of its configuration.</summary>
     /// <param name="component">The id of the component, or of one of its destinations.</param>
     public Fault FitTo(string component, bool isPromtail) =>

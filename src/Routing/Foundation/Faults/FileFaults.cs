@@ -7,13 +7,18 @@ internal static class FileFaults
 
     private const string GrantPositions = "let the user that runs weir read the file and enter the folders above it";
 
+    /// <summary>The commands that grant access: joining the file's group if that is enough, or else a drop-in.
+    /// </summary>
+    private const string GrantAccess = "[[to grant that, {step_join_readers}]][[{step_join_readers:unless}"
+        + FaultText.RestartForGroup + "]][[{step_join_readers:unless}; to let Weir read all files, {step_read_all}]]";
+
     public static readonly FaultKind Denied = new("file.denied", FaultLevel.Error)
     {
         Meaning = "Weir's user cannot open a file. The configuration names it, it was read before, or its glob matches "
             + "no readable file.",
         Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]permission denied",
-        Remedy = "let the user that runs weir read the file, and give it execute permission on the folders above; "
-            + "Weir then catches up by itself, unless the file was rotated away; " + FaultText.RestartForGroup,
+        Remedy = "let {step_user} read the file, and give it execute permission on the folders above; " + GrantAccess
+            + "; Weir then catches up by itself, unless the file was rotated away",
         Summary = Unread,
     };
 
@@ -21,7 +26,7 @@ internal static class FileFaults
     {
         Meaning = "Weir's user cannot enter or list a folder that a glob needs.",
         Cause = "{subject}: permission denied",
-        Remedy = "let the user that runs weir list and enter this folder; " + FaultText.RestartForGroup,
+        Remedy = "let {step_user} list and enter this folder; " + GrantAccess,
         Summary = "{count:folder} cannot be read",
         Effect = HealthEffect.None,
     };
@@ -30,8 +35,8 @@ internal static class FileFaults
     {
         Meaning = "A wildcard found a file or folder that Weir's user cannot read.",
         Cause = "{subject} is skipped: permission denied",
-        Remedy = "to collect it, let the user that runs weir read it; otherwise name it in {own_exclude}, "
-            + "a folder as FOLDER/**; " + FaultText.RestartForGroup,
+        Remedy = "to collect it, let {step_user} read it; " + GrantAccess + "; to end this note without collecting it, "
+            + "name it in {own_exclude}, a folder as FOLDER/**",
     };
 
     public static readonly FaultKind Missing = new("file.missing", FaultLevel.Warning)
@@ -131,8 +136,9 @@ internal static class FileFaults
     public static readonly FaultKind NoDescriptors = new("file.no_descriptors", FaultLevel.Error)
     {
         Meaning = "The process or the system has reached its limit of open files.",
-        Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]no file descriptors are left",
-        Remedy = "{step_raise_open_files}[[, or raise the sysctl fs.file-max{system:if}]]",
+        Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]no file descriptors are left"
+            + "[[ (the limit is {limit})]]",
+        Remedy = "[[{system:unless}{step_raise_open_files}]][[{system:if}raise the sysctl fs.file-max]]",
         Summary = Unread,
         Runbook = "WeirOpenFilesShort",
     };

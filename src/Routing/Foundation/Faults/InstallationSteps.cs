@@ -1,3 +1,4 @@
+using System.Globalization;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
@@ -7,6 +8,11 @@ namespace Weir.Routing.Foundation.Faults;
 internal static class InstallationSteps
 {
     public const string Prefix = "step_";
+
+    /// <summary>The lowest limit of open files that a remedy suggests. It is that of the packaged service.</summary>
+    private const long OpenFilesMin = 65_536;
+
+    private const int ShortIdLength = 12;
 
     public static string Find(string name, Fault fault)
     {
@@ -19,9 +25,13 @@ internal static class InstallationSteps
             "step_grant" => Grant(node, fault.Kind.Privilege!),
             "step_join_docker" => JoinGroup(node, fault, "docker"),
             "step_join_journal" => JoinGroup(node, fault, "systemd-journal"),
+            "step_user" => node.User.Length > 0 ? $"the user {node.User}" : "the user that runs weir",
+            "step_join_readers" => JoinReaders(node, fault),
+            "step_read_all" => GrantReadAll(node),
             "step_find_exit" => FindExit(node),
-            "step_raise_open_files" => RaiseOpenFiles(node),
+            "step_raise_open_files" => RaiseOpenFiles(node, fault["limit"]),
             "step_move_storage" => MoveStorage(node, fault.Subject, fault["durable"]),
+            "step_delete_files" => DeleteFiles(node, fault.Subject, fault["files"]),
             _ => throw new ArgumentException($"there is no step {name}", nameof(name)),
         };
     }
@@ -42,11 +52,25 @@ internal static class InstallationSteps
         return $"sudo install -Dm644 -t {ShellWord.Quote(node.DropInFolder)} {file} && {Installation.ReloadCommand}";
     }
 
+    /// <summary>Returns the command that runs another one as root on the node's storage, even if the node cannot
+    /// start.</summary>
+    /// <param name="container">The id of the node's container; "" if it is unknown.</param>
+    public static string RunAsRoot(Installation node, string command, string container)
+    {
+        if (node.Kind == InstallationKind.Pod) return command;
+        if (node.Kind != InstallationKind.Container) return $"sudo {command}";
+        // The volumes have these paths only in a container. Weir's own image is the one that is certainly there.
+        var id = container.Length > 0 ? FaultText.Cut(container, ShortIdLength) : "CONTAINER";
+        var image = $"$({node.Engine} inspect -f '{{{{.Image}}}}' {id})";
+        return $"{node.Engine} run --rm --user 0 --volumes-from {id} --entrypoint= {image} {command}";
+    }
+
     private static string Restart(Installation node) =>
         node.HasUnit ? $"restart Weir with `{node.RestartCommand}`" : "restart Weir";
 
-    private static string Edit(Installation node) =>
-        $"`sudo systemctl edit {ShellWord.Quote(node.Unit)}`, and {Restart(node)}";
+    private static string AddSetting(Installation node, string setting) =>
+        $"add the lines `[Service]` and `{setting}` with `sudo systemctl edit {ShellWord.Quote(node.Unit)}`, and "
+        + Restart(node);
 
     /// <summary>Returns the remedy step that applies a changed environment variable.</summary>
     private static string ApplyVariables(Installation node)
@@ -81,13 +105,27 @@ internal static class InstallationSteps
             return $"add Weir's user to the {group} group with `{join} && {node.RestartCommand}`";
         }
 
-        if (node.HasUnit) return $"set SupplementaryGroups={group} with {Edit(node)}";
+        if (node.HasUnit) return AddSetting(node, $"SupplementaryGroups={group}");
         var flag = id.Length > 0 ? $"--group-add {id}" : $"--group-add and the ID of the host's {group} group";
         if (node.Kind == InstallationKind.Container)
             return $"recreate Weir's container with {flag} (in Compose, group_add)";
         return $"add Weir's user to the {group} group (usermod -aG {group} USER, or for a container {flag}), and "
             + "restart Weir";
     }
+
+    /// <returns>"" unless the fault names a group that has access, and that the node can join.</returns>
+    private static string JoinReaders(Installation node, Fault fault)
+    {
+        // A container joins a group by its ID, and a user by its name.
+        var group = fault[node.IsInContainer ? "gid" : "group"];
+        if (group.Length == 0) return "";
+        return node.Kind == InstallationKind.Pod
+            ? $"add the group {group} {FaultText.AddPodGroup}" : JoinGroup(node, fault, group);
+    }
+
+    /// <returns>"" unless one command or one setting grants it.</returns>
+    private static string GrantReadAll(Installation node) =>
+        node.HasUnit || node.Kind == InstallationKind.Container ? Grant(node, Privilege.ReadAll) : "";
 
     private static string FindExit(Installation node)
     {
@@ -100,12 +138,24 @@ internal static class InstallationSteps
         };
     }
 
-    private static string RaiseOpenFiles(Installation node)
+    /// <param name="limit">The current limit; "" if the fault does not have it.</param>
+    private static string RaiseOpenFiles(Installation node, string limit)
     {
-        if (node.HasUnit) return $"raise LimitNOFILE with {Edit(node)}";
+        var current = int.TryParse(limit, CultureInfo.InvariantCulture, out var number) ? number : OpenFilesMin;
+        var raised = Math.Max(OpenFilesMin, 2 * current);
+        if (node.HasUnit) return AddSetting(node, $"LimitNOFILE={raised}");
         return node.Kind == InstallationKind.Container
-            ? "recreate Weir's container with a higher --ulimit nofile (in Compose, ulimits)"
+            ? $"recreate Weir's container with --ulimit nofile={raised} (in Compose, ulimits)"
             : "raise the limit of open files (ulimit -n)";
+    }
+
+    /// <param name="files">Names and globs in the folder.</param>
+    private static string DeleteFiles(Installation node, string folder, string files)
+    {
+        var script = $"cd {ShellWord.Quote(folder)} && rm -f {files}";
+        // The storage is closed to other users, so root's shell has to enter it and expand the globs.
+        return node.IsInContainer ? $"run `{script}` in Weir's container"
+            : $"run `sudo sh -c {ShellWord.Quote(script)}`";
     }
 
     /// <returns>"" if there is no folder to move the storage to.</returns>

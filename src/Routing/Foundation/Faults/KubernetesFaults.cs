@@ -60,7 +60,8 @@ internal static class KubernetesFaults
         Meaning = "For 30 seconds, requests for a container's log have failed, hung, or returned only errors in their "
             + "body. Or two connections in a row stayed silent although the log has new lines.",
         Cause = "cannot read the logs of {subject}: {error}",
-        Remedy = "check `kubectl logs --follow` for this container, and any proxy in front of the API server",
+        Remedy = "check [[`kubectl -n {namespace} logs {pod} -c {container} --follow`]][[{pod:unless}this container's "
+            + "log with kubectl]], and any proxy in front of the API server",
         Summary = "{count:container log} cannot be read",
     };
 
@@ -121,6 +122,6 @@ internal static class KubernetesFaults
     {
         Meaning = "A PodLogs object has an invalid selector or relabeling rule. The other objects still apply.",
         Cause = "a PodLogs object cannot be used: {error}",
-        Remedy = "correct the object with `kubectl edit podlogs`",
+        Remedy = "correct the object with `kubectl -n NAMESPACE edit podlogs NAME`",
     };
 }

@@ -38,9 +38,11 @@ internal static class LinkFaults
     public static readonly FaultKind NoOwner = new("link.no_owner", FaultLevel.Error)
     {
         Meaning = "Writers are reachable, but none accepts the lane yet. This is normal for a short time after a "
-            + "writer has started or failed.",
-        Cause = "no writer accepts the lane[[{is_leased:if} until the lease of its last offer expires]]",
-        Remedy = "if this lasts, see @`weir nodes` on a writer",
+            + "writer has started or failed, the host has restarted, or a backlog has moved to another lane.",
+        Cause = "[[{is_leased:unless}no writer accepts the lane]][[{is_leased:if}delivery pauses to avoid duplicates, "
+            + "because a writer may still be pushing an earlier offer of this data]]",
+        Remedy = "[[{is_leased:if}no action is needed, and delivery usually resumes within 20 s; ]]if this lasts, see "
+            + "@`weir nodes` on a writer",
         Runbook = CutOff,
     };
 

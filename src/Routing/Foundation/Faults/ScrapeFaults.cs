@@ -57,7 +57,7 @@ internal static class ScrapeFaults
     {
         Meaning = "A scrape continues long after its timeout, because a built-in exporter is stuck in a system call.",
         Cause = "the scrape of {subject} does not end",
-        Remedy = "check for a hung mount or device (`dmesg`), or disable the collector that reads it",
+        Remedy = "check for a hung mount or device (`sudo dmesg`), or disable the collector that reads it",
         Effect = HealthEffect.Degraded,
     };
 
@@ -88,6 +88,6 @@ internal static class ScrapeFaults
         Meaning = "A ServiceMonitor, PodMonitor, Probe or ScrapeConfig is invalid, or refers to a key that is "
             + "missing.",
         Cause = "[[{subject}: ]]{error}",
-        Remedy = "correct the resource with `kubectl edit`",
+        Remedy = "correct the resource with `kubectl -n NAMESPACE edit KIND NAME`",
     };
 }

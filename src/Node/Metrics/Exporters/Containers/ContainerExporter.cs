@@ -26,7 +26,7 @@ internal sealed class ContainerExporter : IMetricsExporter
     private readonly ProcessSamples _processes;
     private readonly FilesystemSamples _filesystems;
     private readonly LayerSizes _sizes;
-    private string? _trouble;
+    private Fault? _trouble;
 
     /// <param name="open">Connects to the engine.</param>
     /// <param name="report">Called with the faults of each scrape.</param>
@@ -159,11 +159,15 @@ internal sealed class ContainerExporter : IMetricsExporter
         }
         catch (DockerException silent)
         {
-            _trouble = silent.SocketFault?.Cause ?? silent.Message;
+            var socket = silent.SocketFault;
+            _trouble = ExporterFaults.EngineUnavailable.Create().With("error", socket?.Cause ?? silent.Message)
+                .With("is_denied", socket?.Kind == DockerFaults.SocketDenied)
+                .With("group", socket?["group"]).With("gid", socket?["gid"]);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            _trouble = $"no response within {EngineTimeout.TotalSeconds} s";
+            _trouble = ExporterFaults.EngineUnavailable.Create()
+                .With("error", $"no response within {EngineTimeout.TotalSeconds} s");
         }
 
         return new Dictionary<string, EngineContainer>();
@@ -171,7 +175,7 @@ internal sealed class ContainerExporter : IMetricsExporter
 
     private IEnumerable<Fault> FindFaults()
     {
-        if (_trouble is not null) yield return ExporterFaults.EngineUnavailable.Create().With("error", _trouble);
+        if (_trouble is not null) yield return _trouble;
         if (_processes.IsDenied) yield return DeniedAccess.ToProcesses();
         if (_filesystems.DeniedPath is not { } path) yield break;
         // An unreadable mount point is reported only as a note, because the configuration does not name it explicitly.

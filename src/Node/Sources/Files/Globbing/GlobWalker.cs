@@ -122,8 +122,9 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
 
     private void NoteDenied(string folder, bool isNamed)
     {
-        if (isNamed) Unreadable[folder] = FileFaults.FolderUnreadable.Create(folder);
-        else Unreadable.TryAdd(folder, FileFaults.Skipped.Create(folder));
+        if (!isNamed && Unreadable.ContainsKey(folder)) return;
+        var kind = isNamed ? FileFaults.FolderUnreadable : FileFaults.Skipped;
+        Unreadable[folder] = FileDenial.AddGroup(kind.Create(folder), folder);
     }
 
     private List<(string Name, bool IsFolder)> List(string folder, bool isNamed)

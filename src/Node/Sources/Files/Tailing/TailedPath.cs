@@ -287,6 +287,8 @@ internal sealed class TailedPath
         _problem = problem;
         // A file that disappeared together with its target is not a problem.
         problem = IsRetiring ? null : _obstacle ?? problem ?? _readError ?? _damage;
+        if (problem?.Kind == FileFaults.Denied)
+            problem = FileDenial.AddGroup(problem, problem["rotated"].Length > 0 ? problem["rotated"] : Name);
         if (problem == Problem) return;
         Problem = problem;
         Setting.ProblemChanged.Pulse();

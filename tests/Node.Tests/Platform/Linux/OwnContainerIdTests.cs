@@ -1,8 +1,8 @@
-using Weir.Node.Docker;
+using Weir.Node.Platform.Linux;
 
-namespace Weir.Node.Tests.Docker;
+namespace Weir.Node.Tests.Platform.Linux;
 
-public sealed class OwnContainerTests
+public sealed class OwnContainerIdTests
 {
     private const string Id = "9be4b1d3a0f24f3a8b0c6f7be21d5a3c9be4b1d3a0f24f3a8b0c6f7be21d5a3c";
 
@@ -13,7 +13,7 @@ public sealed class OwnContainerTests
             "612 599 0:55 / /proc rw,nosuid - proc proc rw\n"
             + $"640 599 254:1 /var/lib/docker/containers/{Id}/hostname /etc/hostname rw - ext4 /dev/vda1 rw\n";
 
-        Assert.Equal(Id, OwnContainer.Find(mountInfo));
+        Assert.Equal(Id, OwnContainerId.Find(mountInfo));
     }
 
     [Theory]
@@ -23,6 +23,6 @@ public sealed class OwnContainerTests
     [InlineData("640 599 254:1 /etc/hostname /etc/hostname rw - ext4 /dev/vda1 rw\n")]
     public void Outside_of_a_container_there_is_none(string mountInfo)
     {
-        Assert.Equal("", OwnContainer.Find(mountInfo));
+        Assert.Equal("", OwnContainerId.Find(mountInfo));
     }
 }
