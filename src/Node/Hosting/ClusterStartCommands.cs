@@ -96,6 +96,8 @@ internal static class ClusterStartCommands
             StorageFolder.CloseWhatIsMade();
             SpoolLock.Check(settings.SpoolPath);
             StorageFolder.Prepare(settings.StoragePath, log);
+            if (!isWriter && !StorageFolder.HasJoined(settings.StoragePath))
+                SystemLogChoice.MarkBeforeJoin(settings.StoragePath, settings.SpoolPath);
             var enrolled = await enrol(settings, cancel);
             await streams.Output.WriteLineAsync(enrolled.Message);
             var edits = new JoinEdits(settings, UnusedVariables.ReadEnvironment(), enrolled.Writers);
@@ -148,8 +150,8 @@ internal static class ClusterStartCommands
         var (said, writers) = await InstalledService.AsOwnerAsync(
             () => enrol(settings with { StoragePath = InstalledService.Storage }, cancel));
         if (starts) await InstalledService.ControlAsync("restart");
-        await output.WriteLineAsync(
-            $"{said}\n" + (starts ? "The service runs as this node." : "Run `systemctl restart weir` to apply it."));
+        var next = starts ? "The service runs as this node." : "Run `sudo systemctl restart weir` to apply it.";
+        await output.WriteLineAsync($"{said}\n{next}");
         return writers;
     }
 
