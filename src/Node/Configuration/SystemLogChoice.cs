@@ -21,7 +21,7 @@ internal static class SystemLogChoice
     private static readonly string[] Candidates = [Syslog, "/var/log/messages"];
 
     /// <summary>Stores the path of the first readable system log. Does nothing if the storage folder already has a
-    /// spool.</summary>
+    /// spool, because this is then not the node's first start.</summary>
     /// <param name="isReadable">Usually <see cref="IsReadable"/>.</param>
     public static void Record(string storagePath, string spoolPath, Predicate<string> isReadable)
     {
@@ -29,10 +29,10 @@ internal static class SystemLogChoice
             WholeFile.Replace(Path.Combine(storagePath, StorageFolder.SystemLog), path + "\n", WholeFile.Private);
     }
 
-    /// <summary>Returns the path of the system log to collect. A node that sends to Loki or a fleet collects it only if
-    /// it has done so before for its embedded store, so that neither a change of destination nor an upgrade changes the
-    /// streams.</summary>
-    /// <returns>Null if none is collected.</returns>
+    /// <summary>Returns the path that <see cref="Record"/> stored, if that system log is to be collected. Collection
+    /// begins only while the node sends to its embedded store, so an upgrade adds no streams to Loki. Once begun, it
+    /// continues if the node later sends to Loki or a fleet, so a change of destination removes no streams.</summary>
+    /// <returns>Null if no system log is collected.</returns>
     public static string? Select(string storagePath, bool sendsToOwnStore)
     {
         var path = ReadChoice(storagePath);
