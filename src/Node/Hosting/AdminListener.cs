@@ -23,11 +23,12 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         _ => ProbeWords.None,
     };
 
-    /// <summary>Publishes the admin address if this node is the container's main node, and not a trial run beside
-    /// it.</summary>
+    /// <summary>Writes the admin address to a file, so that <c>weir</c> commands in the same container find the node.
+    /// Only the container's main node does so, and not a second node that is started beside it.</summary>
     public static void PublishInContainer(Uri address)
     {
-        // Under a shell script, or in the host's process namespace, the main node is not process 1.
+        // Under a shell script, or in the host's process namespace, the main node is not process 1. So in Weir's image
+        // with its storage volume, a node also counts as the main one if no other has published an address.
         var isWrapped = ImageVolume.Find() is not null && ContainerAddress.Read() is null;
         if (OwnContainer.IsMainProcess() || isWrapped) ContainerAddress.Publish(address);
     }
@@ -54,8 +55,9 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         };
     }
 
-    /// <summary>Finds the listen address in a Promtail file. For a bare port, Promtail listens on every address. Weir
-    /// does so only when it replaces Promtail, because its API allows more operations.</summary>
+    /// <summary>Finds the listen address in a Promtail file. If the file gives only a port, Promtail listens on every
+    /// address. Weir does so only when it runs with Promtail's command line. Otherwise it listens on loopback, because
+    /// Weir's API allows more operations than Promtail's.</summary>
     private IPEndPoint? FindPromtailEndpoint()
     {
         var isInItsPlace = settings.Dialect == Dialect.Promtail;
@@ -76,9 +78,9 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         return endpoint;
     }
 
-    /// <summary>Returns 0.0.0.0:12345 if an Alloy-syntax file has kept Promtail's <c>server</c> block, because the
-    /// Compose file usually publishes that port. Returns null if the port is in use, so that the block cannot prevent
-    /// the start.</summary>
+    /// <summary>Returns 0.0.0.0:12345 if the node runs with Alloy's command line, and its Alloy-syntax file has kept a
+    /// Promtail <c>server</c> block that asks for that address. The Compose file usually publishes that port. Returns
+    /// null if the port is in use, so that the block cannot prevent the start.</summary>
     private IPEndPoint? FindServerBlockEndpoint()
     {
         if (settings.Dialect != Dialect.Alloy || early is not { OpensDefaultPort: true }) return null;

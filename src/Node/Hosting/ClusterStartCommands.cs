@@ -162,7 +162,8 @@ internal static class ClusterStartCommands
             throw new EnrolmentException("this node is a host of a cluster: run `weir cluster leave` first");
         member.Change(settings.Fleet.ApplyTo);
         var address = WriterAddress.Of(member.Stored).Advertised;
-        // A writer that joined a cluster whose other writers are gone stops waiting for them.
+        // Running `cluster create` on a writer that is still joining makes it a founder. It then waits only a limited
+        // time for the other writers, which may be gone.
         if (member.Stored.FirstStart == FirstStart.Joining) member.Change(it => it.FirstStart = FirstStart.Founding);
         if (member.IsEnrolled) await member.SaveAsync();
         else

@@ -110,9 +110,9 @@ internal sealed class NodeProcess(
 
     private string PathPrefix => settings.PathPrefix.Length > 0 ? settings.PathPrefix : early?.PathPrefix ?? "";
 
-    /// <summary>Sets the form of the host name, and reads the configuration again if it has changed. The storage
-    /// decides the form, and a Promtail file decides where the storage is, so such a file may have been evaluated with
-    /// the wrong name.</summary>
+    /// <summary>Chooses between the short and the full host name, and evaluates the configuration again if the choice
+    /// has changed. The choice depends on the existing storage folder. A Promtail file determines where that folder is,
+    /// so the file may first have been evaluated with the wrong name.</summary>
     private static ReadConfiguration? ApplyHostName(
         NodeSettings settings, ConfigurationReader reader, ReadConfiguration? early, ProcessLog log)
     {
@@ -137,7 +137,8 @@ internal sealed class NodeProcess(
         _wasStandalone = !StorageFolder.HasJoined(settings.StoragePath);
         var member = await MembershipFinder.FindAsync(settings.StoragePath, settings.Fleet, log, _time, stop.Token);
         if (managed is not null && member is not { IsWriter: false }) throw new IOException(ManagedWiring.HostsOnly);
-        if (member is { IsWriter: true }) WriterBuild.HandOver(); // in a native build, this call does not return
+        // Executes the writer binary instead, unless this binary can be a writer.
+        if (member is { IsWriter: true }) WriterBuild.HandOver();
         settings = settings with { IsHost = member is { IsWriter: false } };
 
         MemoryRelease.EndPhase();
@@ -282,8 +283,8 @@ internal sealed class NodeProcess(
     {
         await fleet.LeaveAsync();
 
-        // Check a local file for errors that would prevent the next start. Other configurations fall back to the last
-        // good one.
+        // Check a local file for errors that would prevent the next start. A managed or remote configuration needs no
+        // check, because the node can fall back to another one.
         var hasOwnFile = settings.Configuration is not null && managed is null && remote is null;
         if (fleet is HostFleet host && hasOwnFile) host.StartError = await configuration.FindStartErrorAsync();
     }
