@@ -52,8 +52,9 @@ internal sealed record PodContext(
         }
     }
 
-    /// <summary>Checks whether the container's pod was deleted. Without a name, the pod cannot be looked up, and counts
-    /// as deleted if it is not a target.</summary>
+    /// <summary>Checks whether the container's pod was deleted. If <paramref name="name"/> is not of the form
+    /// <c>NAMESPACE/POD:CONTAINER</c>, the pod cannot be looked up, and counts as deleted if the container is not a
+    /// target.</summary>
     internal override async Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel)
     {
         if (name.Split('/', ':') is not [var space, var podName, _]) return Find(id) is null;
@@ -118,8 +119,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
 
     public ContainerProgress Progress => _progress;
 
-    /// <summary>Applies a changed target. Lines that are read from now on get the new labels. A new run is read at
-    /// once, because the kubelet keeps only the last two.</summary>
+    /// <summary>Applies a changed target. Lines that are read from now on get the new labels. If the container has
+    /// restarted, the tail is woken at once, because the kubelet keeps the logs of only the last two runs.</summary>
     public void Update(PodTarget latest)
     {
         _progress.Labels = new TailLabels(latest.Labels, null);
@@ -251,8 +252,9 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         }
     }
 
-    /// <summary>Handles an error in the log's response. Between two runs it is routine, because the runtime may have
-    /// removed the last run.</summary>
+    /// <summary>Handles an error that the server sent in the response to a log request. The error is not a problem
+    /// while the container is stopped, because the runtime may have removed the stopped container with its
+    /// log.</summary>
     private async Task NoteErrorAsync(string error, CancellationToken cancel)
     {
         var failure = new IOException(error);
