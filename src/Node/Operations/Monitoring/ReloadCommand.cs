@@ -58,7 +58,8 @@ internal static class ReloadCommand
         }
     }
 
-    /// <summary>If the node is the local service, names the variables that the reload has not applied.</summary>
+    /// <summary>If the node is the local systemd service, warns about the environment variables of its unit that have
+    /// no effect despite the reload, such as those that need a restart.</summary>
     private static async Task PrintIdleSettingsAsync(bool hasAddress, AdminClient client)
     {
         var found = await ServiceFinder.FindAsync(hasAddress ? client.Address : null);
