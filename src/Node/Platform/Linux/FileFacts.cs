@@ -151,8 +151,8 @@ internal static class NativeFile
             || RemoteFileSystems.Contains(buffer[0] & 0xffff_ffff);
     }
 
-    /// <returns>The offset of the next byte at or after <paramref name="offset"/> that is not in a hole; -1 if there is
-    /// none.</returns>
+    /// <returns>The offset of the next byte at or after <paramref name="offset"/> that is not in a hole of a sparse
+    /// file; -1 if there is none. If the file system cannot tell, the offset itself.</returns>
     public static long NextData(SafeFileHandle handle, long offset)
     {
         var at = LibC.Seek((int)handle.DangerousGetHandle(), offset, LibC.SeekData);
