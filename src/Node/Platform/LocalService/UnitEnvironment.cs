@@ -82,8 +82,9 @@ internal sealed class UnitEnvironment
         return [.. _overridden, .. FindStale(), .. isTakenOver && isAlone ? FindUnread() : []];
     }
 
-    /// <summary>Whether a value is more than padding. A line with only a Base64 secret is parsed as a name, with its
-    /// padding as the value.</summary>
+    /// <summary>Whether a value has any character other than <c>=</c>. A line with only a Base64 secret, such as
+    /// <c>c2VjcmV0MQ==</c>, is parsed as a variable whose value is the padding, and its name must not appear in a
+    /// message.</summary>
     private static bool HasValue(string value) => value.Trim('=').Length > 0;
 
     private static string JoinNames(IEnumerable<string> names) =>
