@@ -15,7 +15,8 @@ namespace Weir.Node.Sources.Files;
 /// restarts.</summary>
 public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IProgressSource
 {
-    // Maximum number of compressed files that are read concurrently. Each needs a 1 MiB window and a decoder.
+    // Maximum number of compressed files that are read concurrently. Each needs a decoder and a 1 MiB buffer for
+    // decompressed data.
     private const int ArchivesAtOnceMax = 4;
 
     // How often finished tails are removed if file_match is off, in which case no periodic scan does it.
@@ -349,13 +350,14 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 .Select(one => skipped.Contains(one.Tail) ? one.Fault!.ChangeKind(FileFaults.Skipped) : one.Fault!));
         }
 
-        // A hidden positions file is only a warning. The host may have no such file, and waiting for it would leave all
-        // logs unread.
+        // Only warn if systemd's PrivateTmp hides legacy_positions_file, and do not wait for the file. The host may
+        // have no such file, and waiting would then leave all logs unread.
         if (_lacksLegacy) faults.Add(FileFaults.PositionsHidden.Create(options.LegacyPositionsFile));
         Host.Report(faults, Amount.Of(_tails.Count, "file"));
     }
 
-    /// <summary>Lazily lists the scan results from which the targets may have come.</summary>
+    /// <summary>Lazily lists the glob scans that may have produced this source's targets: its own scan if
+    /// <c>file_match</c> is enabled, and otherwise the scans of all <c>local.file_match</c> components.</summary>
     private IEnumerable<FileMatches> ListOrigins(FileMatches own, FileSourceOptions options)
     {
         if (options.FileMatch.Enabled) yield return own;
@@ -368,7 +370,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var tails = _tails.Values.ToList();
         _tails.Clear();
         (_shown, _assigned) = ([], null);
-        // Stopping the tails closes their deleted files, so search for vanished files again with the next tails.
+        // Stopping the tails closes files that were deleted but still open. So repeat the search for paths that were
+        // being tailed and have vanished, as after a restart.
         _vanished = null;
         foreach (var tail in tails) tail.Cancel();
         foreach (var tail in tails) await tail.DisposeAsync();

@@ -48,8 +48,8 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
         return faults;
     }
 
-    /// <summary>Finds the denied files that are only notes: they were never read, and a wildcard found them beside
-    /// readable files.</summary>
+    /// <summary>Finds the tails whose "permission denied" fault is only a note. That is the case if the file was never
+    /// read, a wildcard found it, and its glob is optional or also matches a file that is not denied.</summary>
     public static HashSet<FileTail> FindSkipped(
         IReadOnlyList<FileTail> tails, IEnumerable<FileMatches> origins, LabelSets sets)
     {
