@@ -3,8 +3,9 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>The steps of remedies that depend on the <see cref="Installation"/>. A template inserts one as
-/// <c>{step_restart}</c>. For an unknown installation, a step has words that are true for all of them.</summary>
+/// <summary>The steps of remedies that depend on the <see cref="Installation"/>. A remedy's template inserts a step
+/// with a placeholder such as <c>{step_restart}</c>. If the installation is unknown, the step is worded so that it is
+/// true for every kind of installation.</summary>
 internal static class InstallationSteps
 {
     public const string Prefix = "step_";

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Faults between a host and its writers. Both sides log a rejection, so its text is true on either.
-/// </summary>
+/// <summary>Faults between a host and its writers. When a writer rejects a host, both nodes log the same fault, so its
+/// text must make sense in either log.</summary>
 internal static class LinkFaults
 {
     private const string CutOff = "WeirHostCutOff";
