@@ -10,7 +10,8 @@ internal enum LevelSpelling : byte
     Any,
 
     /// <summary>The word names a level only in a header, and there only in capitals, in brackets or before a colon.
-    /// Otherwise it is an ordinary English word, such as <c>fail</c>.</summary>
+    /// Otherwise it is an ordinary English word, such as <c>fail</c>. Java's <c>SEVERE</c> is the exception: in
+    /// capitals, it counts anywhere in the line.</summary>
     Marked,
 
     /// <summary>The word names a level only in a header and in capitals. Otherwise it may name a module, such as

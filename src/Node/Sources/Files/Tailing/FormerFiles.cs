@@ -6,9 +6,11 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <c>current</c> link at an earlier release.</summary>
 internal sealed class FormerFiles(TailedPath path)
 {
-    /// <summary>Maximum number of positions kept in each of two groups: files that are older than the log's current
-    /// folder, and, if the path contains a symbolic link, the newest files. Rotations in the current release thus do
-    /// not displace earlier releases. Deploy tools keep five to ten releases by default.</summary>
+    /// <summary>How many positions are kept for the logs of earlier releases. Deploy tools create a folder for each
+    /// release, and keep five to ten of them, so a log that is older than the path's present folder belongs to an
+    /// earlier release.</summary>
+    /// <remarks>If the path contains a symbolic link, as many positions are also kept for the newest files. The two
+    /// limits are separate, so that rotations of the present log do not displace the earlier releases.</remarks>
     public const int FilesMax = 16;
 
     private readonly SortedList<long, ReadPart> _files = [];

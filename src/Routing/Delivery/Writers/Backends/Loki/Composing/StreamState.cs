@@ -52,8 +52,9 @@ internal sealed class StreamState
     /// a request must wait so that Loki does not shard the stream.</summary>
     public double ShardBytes { get; private set; }
 
-    /// <summary>A leaky bucket of sent bytes that drains at <see cref="QuietRate"/>. Requests need no wait against
-    /// sharding while they fit into it, up to <see cref="LokiLimits.UnshardedBurst"/>.</summary>
+    /// <summary>A leaky bucket of sent bytes that drains at <see cref="QuietRate"/>. While its level plus a
+    /// request is at most <see cref="LokiLimits.UnshardedBurst"/>, the request is sent at once. Above that, requests
+    /// are delayed so that Loki does not shard the stream.</summary>
     public double BusyBytes { get; private set; }
 
     public void Drain(double now, double streamRate)
