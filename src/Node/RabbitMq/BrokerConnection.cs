@@ -169,35 +169,42 @@ internal sealed class BrokerConnection(
         connection.ConnectionShutdownAsync += (_, reason) => Done(() => ended.TrySetResult(reason));
         connection.ConnectionBlockedAsync += (_, blocked) => Done(() => Block(blocked.Reason));
         connection.ConnectionUnblockedAsync += (_, _) => Done(() => Block(""));
+        DateTimeOffset? troubledBefore;
         lock (_gate)
         {
+            troubledBefore = _troubledSince;
             (_address, _lastError, _troubledSince) = (address, null, null);
             _connected.TrySetResult(connection);
         }
 
         events.Connected(purpose, address.ToString());
+        var wasDenied = false;
         try
         {
             var reason = BrokerFault.Classify(connection.CloseReason ?? await ended.Task.WaitAsync(cancel), address);
+            wasDenied = reason.Kind == BrokerFaults.AccessDenied;
             lock (_gate) _lastError = reason;
             events.Disconnected(purpose, reason.Message);
         }
         finally
         {
-            Forget();
+            // The client library reports a connection as open before the broker has checked its virtual host. Such a
+            // connection is no recovery, so it must not restart the grace period of the fault.
+            Forget(troubledSince: wasDenied ? troubledBefore : null);
             using var late = new CancellationTokenSource(CloseTimeout, time);
             if (connection.IsOpen)
                 await connection.CloseAsync(Constants.ReplySuccess, "stopping", CloseTimeout, abort: true, late.Token);
         }
     }
 
-    private void Forget()
+    /// <param name="troubledSince">Null if the trouble begins now.</param>
+    private void Forget(DateTimeOffset? troubledSince)
     {
         bool wasBlocked;
         lock (_gate)
         {
             wasBlocked = _blockedBy.Length > 0;
-            (_address, _blockedBy, _troubledSince) = (null, "", time.GetUtcNow());
+            (_address, _blockedBy, _troubledSince) = (null, "", troubledSince ?? time.GetUtcNow());
             _connected = New();
         }
 

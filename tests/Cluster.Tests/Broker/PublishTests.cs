@@ -167,6 +167,22 @@ public sealed class PublishTests(BrokerFixture fixture)
     }
 
     [Fact]
+    public async Task Attempts_at_a_denied_virtual_host_are_one_outage()
+    {
+        await using var client = fixture.Connect(options => options with
+        {
+            Brokers = [options.Brokers[0] with { VirtualHost = "nowhere" }],
+        });
+        var started = TimeProvider.System.GetUtcNow();
+        var afterSeveralAttempts = started.AddSeconds(3);
+
+        await client.UntilAsync(
+            status => TimeProvider.System.GetUtcNow() > afterSeveralAttempts
+                && status.ConnectionFault?.Code == "broker.access_denied" && status.TroubledSince <= started,
+            "an outage since the start");
+    }
+
+    [Fact]
     [Trait("Kind", "Wording")]
     public async Task A_virtual_host_that_does_not_exist_is_said_with_what_to_do()
     {
