@@ -80,6 +80,13 @@ def follow_the_guide():
     notifies("the steps can be repeated", "/plum2")
 
 
+def join_too_early():
+    run("weir", "cluster", "prepare", "/root/tokens", "--address", "127.0.0.1:12346")
+    with open("/root/tokens/hosts/token") as token:
+        check_refusal("a join does not enrol the idle weir.service", "--finish", "weir", "cluster", "join", token.read().strip())
+    check("it leaves no membership", not os.path.exists("/var/lib/weir/cluster/membership"))
+
+
 def take_over_again():
     """Returns what the takeover prints."""
     run("weir", "giveback", "promtail")
@@ -155,6 +162,7 @@ def finish():
 threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", 3100), Receiver).serve_forever, daemon=True).start()
 take_over()
 follow_the_guide()
+join_too_early()
 keep_notifications()
 keep_a_second_weir()
 run_both()

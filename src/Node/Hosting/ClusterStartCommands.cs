@@ -4,6 +4,7 @@ using Weir.Node.Cluster;
 using Weir.Node.Cluster.Commands;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
 using Weir.Node.Spool;
@@ -88,6 +89,7 @@ internal static class ClusterStartCommands
             if (isWriter && path is not null) PrintWriterWarnings(path, settings, streams.Error);
             if (isService)
             {
+                if (!isWriter) await RefuseAfterTakeoverAsync();
                 var writers = await EnrolServiceAsync(enrol, settings, starts, streams.Output, cancel);
                 if (!isWriter) await PrintServiceEditsAsync(adoptService!, writers, streams.Error);
                 return ExitCodes.Done;
@@ -105,6 +107,19 @@ internal static class ClusterStartCommands
             return starts ? await NodeProcess.RunAsync(settings, log, cancel) : ExitCodes.Done;
         }));
         return command;
+    }
+
+    /// <summary>After a takeover, the node that collects is not <c>weir.service</c>. A join would enrol and start an
+    /// empty second node, and leave the first one outside of the fleet.</summary>
+    private static async Task RefuseAfterTakeoverAsync()
+    {
+        var unit = ServiceFinder.ListTakenOver().FirstOrDefault();
+        if (unit is null) return;
+        var isInUse = await PackagedService.IsInUseAsync();
+        if (isInUse) return;
+        throw new EnrolmentException(
+            $"Weir runs in {unit}, but a join enrols weir.service: run `sudo weir takeover {unit} --finish` first, or "
+            + "`sudo systemctl enable weir` if you want a second Weir");
     }
 
     private static void PrintWriterWarnings(string path, NodeSettings settings, TextWriter errors)

@@ -74,7 +74,8 @@ internal static class ServiceFinder
         listener.Split(' ') is [var address, "(Stream)"] && IPEndPoint.TryParse(address, out var bound)
         && TcpListeners.Accepts(bound, TcpListeners.GetEndpoint(url));
 
-    private static IEnumerable<string> ListTakenOver() => Directory
+    /// <returns>The names of the units in which Weir runs in place of Promtail or Alloy.</returns>
+    public static IEnumerable<string> ListTakenOver() => Directory
         .EnumerateDirectories(
             Installation.UnitFolder, "*.service.d", new EnumerationOptions { IgnoreInaccessible = true })
         .Where(folder => File.Exists(Path.Combine(folder, Installation.TakeoverDropIn)))
