@@ -84,6 +84,8 @@ internal sealed class DiskCheck(HostMachine machine, HostFiles files, TimeProvid
             if (used < 0 || used + available == 0) return;
             var reading = Create(check, mount, (long)(100 * used / (used + available)));
             reading.Free = (long)(available * unit);
+            // Without the host's root, a volume has only its path in the container.
+            if (machine.Root.Length == 0 && mount.Name == mount.Path) reading.MountedIn = machine.OwnContainer;
             var last = _last.GetValueOrDefault((check, mount.Name));
             if (last?.Value == reading.Value && Math.Abs(last.Free - reading.Free) < NoisePart * last.Free)
                 reading.Free = last.Free;

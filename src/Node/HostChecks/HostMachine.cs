@@ -1,5 +1,6 @@
 using Weir.Node.Metrics.Exporters.Containers;
 using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Spool;
 
 namespace Weir.Node.HostChecks;
@@ -18,6 +19,9 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
     /// null keeps it only in memory.</summary>
     public string? RecordFolder { get; init; }
 
+    /// <summary>The id of the container in which this process runs; "" outside of a container.</summary>
+    public string OwnContainer { get; init; } = "";
+
     /// <summary>No node has run on this storage before.</summary>
     public bool HasNewStorage { get; init; }
 
@@ -30,6 +34,7 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
         {
             PoolSizesPath = Path.Combine(folder, PoolSizes.FileName),
             RecordFolder = folder,
+            OwnContainer = OwnContainerId.Read(),
             HasNewStorage = !StoppedSpool.Exists(folder),
         };
     }

@@ -132,7 +132,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         if (!IsNews(_givenUpAt, queue)) return;
         log.Write(LogSeverity.Error, Part,
             "messages reached the broker's delivery limit and were requeued out of order: remove delivery-limit from "
-            + "the policies of Weir's queues (rabbitmqctl list_policies)",
+            + "the policies of Weir's queues (`sudo rabbitmqctl list_policies -p VHOST`)",
             new LogField("queue", queue));
     }
 

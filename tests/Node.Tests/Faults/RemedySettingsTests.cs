@@ -117,7 +117,7 @@ public sealed partial class RemedySettingsTests
         "limits_config", "shard_streams", "time_sharding_enabled", "reject_old_samples_max_age",
         "max_global_streams_per_user", "out_of_order_time_window", "past_grace_period", "prometheus.yml", "add_vhost",
         "set_permissions", "quorum_status", "node_exporter", "delete_key", "--group-add", "--add", "--consumer",
-        "tempo_discarded_spans_total", "--directory", "--file", "the", "authentication",
+        "tempo_discarded_spans_total", "--directory", "--file", "delete_queue", "the", "authentication",
     ];
 
     private static readonly ILookup<string, string> Settings = KnownArgument.FindAll()

@@ -169,11 +169,13 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             var subject = ShellWord.Quote(Subject);
             var container = ShellWord.Quote(Cut(reading.Container));
             var isSwarm = reading.Container.Length == 0;
+            var du = reading.MountedIn.Length == 0
+                ? "sudo du" : $"docker exec -u 0 {ShellWord.Quote(Cut(reading.MountedIn))} du";
             return reading.Check switch
             {
-                HostCheck.Disk => $"Find the largest folders with `sudo du -xh -d 2 {subject} | sort -h | tail`.",
+                HostCheck.Disk => $"Find the largest folders with `{du} -xh -d 2 {subject} | sort -h | tail`.",
                 HostCheck.Inodes =>
-                    $"Find the folders with the most files with `sudo du -x --inodes -d 3 {subject} | sort -n | tail`.",
+                    $"Find the folders with the most files with `{du} -x --inodes -d 3 {subject} | sort -n | tail`.",
                 HostCheck.Hang => "Check its device or its FUSE process, and `sudo journalctl -k -n 50`.",
                 HostCheck.Memory when Subject.Length == 0 =>
                     "Find the process with `sudo journalctl -k | grep -i 'killed process'`. If that line says "

@@ -3,6 +3,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Api;
@@ -41,7 +42,12 @@ internal sealed class Kubeconfig
     private KubernetesServer ServerOf(Value root, HttpClientOptions http)
     {
         var current = Text(root, "current-context");
-        if (current.Length == 0) throw Fault("current-context is not set: run kubectl config use-context");
+        if (current.Length == 0)
+        {
+            throw Fault("current-context is not set: run `sudo kubectl config use-context NAME --kubeconfig "
+                + $"{ShellWord.Quote(_path)}`");
+        }
+
         var context = Named(root, "contexts", current, "context");
         var cluster = Named(root, "clusters", Text(context, "cluster"), "cluster");
         var user = Text(context, "user") is { Length: > 0 } name ? Named(root, "users", name, "user") : context;

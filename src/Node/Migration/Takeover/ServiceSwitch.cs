@@ -53,7 +53,7 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
     private async Task<string> RefuseAsync(long? backlog)
     {
         var reason = backlog is null
-            ? $"Weir stopped without writing its positions (see `journalctl -u {service.Name}`)"
+            ? $"Weir stopped without writing its positions (see `sudo journalctl -u {service.Name}`)"
             : $"{backlog} undelivered lines remain in Weir's spool";
         return ($"{reason}, so {service.Name} keeps running Weir. Try again later, or give it back anyway: "
             + $"weir giveback --force {service.Name}\n{await service.RestartAsync()}").TrimEnd();

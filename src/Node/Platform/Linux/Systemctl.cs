@@ -10,7 +10,7 @@ internal static class Systemctl
     public static async Task<string> ControlAsync(string verb, string unit)
     {
         var (isDone, text) = await RunAsync(verb, unit);
-        return isDone ? "" : $"{text}\nsee `journalctl -u {unit}` for details";
+        return isDone ? "" : $"{text}\nsee `sudo journalctl -u {unit}` for details";
     }
 
     /// <returns>Whether the command succeeded, with its standard output, or its standard error if it failed.</returns>

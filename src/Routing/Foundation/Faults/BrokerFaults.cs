@@ -81,8 +81,9 @@ internal static class BrokerFaults
     {
         Meaning = "A queue confirms no messages, usually because it has no leader.",
         Cause = "{subject}: not accepting messages",
-        Remedy = "it has no leader; if none is elected while all brokers are running (rabbitmq-queues quorum_status "
-            + "QUEUE), the queue is lost: delete it, and Weir recreates it",
+        Remedy = "it has no leader; if none is elected while all brokers are running (`sudo rabbitmq-queues "
+            + "quorum_status -p VHOST QUEUE`), the queue is lost: delete it with `sudo rabbitmqctl delete_queue -p "
+            + "VHOST QUEUE`, and Weir recreates it",
         Runbook = "WeirBrokerTakesNothing",
     };
 

@@ -52,7 +52,7 @@ internal static class JournalFaults
     {
         Meaning = "libsystemd cannot open, watch or read the journal. Weir retries with backoff.",
         Cause = "{error}",
-        Remedy = "check the files with `journalctl --verify`[[, and raise fs.inotify.max_user_instances and "
+        Remedy = "check the files with `sudo journalctl --verify`[[, and raise fs.inotify.max_user_instances and "
             + "fs.inotify.max_user_watches{watch:if}]]",
         Summary = Unread,
     };
@@ -87,8 +87,8 @@ internal static class JournalFaults
     {
         Meaning = "libsystemd skips a journal file that is damaged, or whose format is newer than the library.",
         Cause = "{subject} is skipped: {error}",
-        Remedy = "remove it if `journalctl --verify` reports damage (name the file with --file); otherwise run Weir "
-            + "with a libsystemd as new as the host's",
+        Remedy = "remove it if `sudo journalctl --verify` reports damage (name the file with --file); otherwise run "
+            + "Weir with a libsystemd as new as the host's",
         Effect = HealthEffect.None,
     };
 }

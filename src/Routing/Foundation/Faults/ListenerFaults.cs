@@ -30,8 +30,8 @@ internal static class ListenerFaults
         Meaning = "The address does not belong to this host, its name does not resolve, or a security policy forbids "
             + "it.",
         Cause = "cannot listen on {subject}: {error}",
-        Remedy = "use an address of this host (`ip address` lists them) or 0.0.0.0[[{denied:if}, and allow the port "
-            + "in the SELinux or AppArmor policy]]",
+        Remedy = "use 0.0.0.0, or an address of this host (`ip address` lists them) if Weir shares its network"
+            + "[[{denied:if}, and allow the port in the SELinux or AppArmor policy]]",
         Summary = NotListening,
     };
 

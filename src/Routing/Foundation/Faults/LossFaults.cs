@@ -119,8 +119,8 @@ internal static class LossFaults
     {
         Meaning = "A journal file is damaged, and some of its unread entries cannot be read.",
         Cause = Missed,
-        Remedy = "find the damaged file with `journalctl --verify` (add --directory if the component has a path), "
-            + "and check its disk unless the host has crashed",
+        Remedy = "find the damaged file with `sudo journalctl --verify` (add --directory if the component has a "
+            + "path), and check its disk unless the host has crashed",
         Summary = MissedSummary,
         Runbook = Section,
     };
