@@ -22,6 +22,8 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
     private const string JournalComponent = "loki.source.journal.";
     private const int ContainerIdLength = 64;
 
+    public bool IsContainer => Source.Component.StartsWith(DockerComponent, StringComparison.Ordinal);
+
     /// <summary>Converts Weir's positions to the form of Promtail and Alloy. A path that was rotated can have a
     /// position for each of its files, and a journal can have several cursors. In both cases, only the newest is
     /// kept.</summary>

@@ -1,4 +1,5 @@
 using Weir.Node.Configuration;
+using Weir.Node.ContainerLogs;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
@@ -149,15 +150,27 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     {
         var known = LegacyPositions.Read(file);
         var jobs = JournalJobs.Read(settings.SpoolPath);
-        var older = spool.ReadPositions().Where(position =>
-            (component.Length == 0 || position.Source.Component == component)
-            && ForeignPosition.Of(position, jobs) is { } written
-            && (known.Find(written.Name) is not null || known.FindCursor(written.Name) is not null
-                || known.FindCursor(ForeignPosition.CursorPrefix + component) is not null)).ToList();
-        spool.Forget(older.Select(position => position.Source));
+        var older = spool.ReadPositions()
+            .Where(position => component.Length == 0 || position.Source.Component == component)
+            .Select(position => ForeignPosition.Of(position, jobs)).OfType<ForeignPosition>()
+            .Where(position => IsSuperseded(position, known, component)).ToList();
+        // The other program has read these containers further, so lines that this node had not read are no loss.
+        var openLogs = older.Where(position => position.IsContainer)
+            .Select(position => position.Source with { Key = OpenLogs.Prefix + position.Source.Key });
+        spool.Forget(older.Select(position => position.Source).Concat(openLogs));
         log.Write(LogSeverity.Info, Part,
             $"{settings.Dialect} has run since this node stopped: resuming from its positions",
             new("file", file), new("sources", older.Count));
+    }
+
+    private static bool IsSuperseded(ForeignPosition own, LegacyPositions known, string component)
+    {
+        var cursor = known.FindCursor(own.Name);
+        // A container's cursor has only whole seconds. If it has not moved, keep the exact position, so that the lines
+        // of that second are not sent again.
+        if (own.IsContainer) return cursor is not null && cursor != own.Value;
+        return cursor is not null || known.Find(own.Name) is not null
+            || known.FindCursor(ForeignPosition.CursorPrefix + component) is not null;
     }
 
     private async Task RememberAsync()

@@ -42,6 +42,25 @@ public sealed class HandoverTests : CommandTrial
         Assert.Empty(spool.ReadPositions());
     }
 
+    [Theory]
+    [InlineData("1700000000", 2)]
+    [InlineData("1700000009", 0)]
+    public async Task A_container_keeps_its_exact_position_and_its_open_log_unless_Promtail_has_read_on(
+        string cursor, int kept)
+    {
+        var id = new string('a', 64);
+        CreateSpool(
+            $"('loki.source.docker.all', '{id}', 1700000000500000000, ''), "
+            + $"('loki.source.docker.all', 'open/{id}', 1700000000500000000, '1 1 shop')");
+        await (await StartAsync()).PrecedeAsync(null);
+        Write(Positions, $"positions:\n  /other.log: \"4\"\n  cursor-{id}: \"{cursor}\"\n");
+
+        await StartAsync();
+
+        using var spool = StoppedSpool.Open(SpoolPath);
+        Assert.Equal(kept, spool.ReadPositions().Count);
+    }
+
     [Fact]
     public async Task Only_a_clean_stop_leaves_a_receipt_with_the_backlog()
     {
@@ -72,14 +91,13 @@ public sealed class HandoverTests : CommandTrial
         File.Delete(file);
     }
 
-    private void CreateSpool()
+    private void CreateSpool(string positions = "('loki.source.journal.systemd_journal', 'journal', 1, '1 1 0 s=ab ')")
     {
         Directory.CreateDirectory(SpoolPath);
         using var database = SqliteDatabase.Open(Path.Combine(SpoolPath, SpoolSchema.FileName));
         database.Execute("CREATE TABLE fragments AS SELECT 7 AS entries, 1 AS owed");
         database.Execute("CREATE TABLE positions (component, key, offset, context)");
-        database.Execute(
-            "INSERT INTO positions VALUES ('loki.source.journal.systemd_journal', 'journal', 1, '1 1 0 s=ab ')");
+        database.Execute($"INSERT INTO positions VALUES {positions}");
     }
 
     private async Task<Predecessor> StartAsync(params string[] flags)
