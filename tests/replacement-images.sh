@@ -120,5 +120,6 @@ docker compose up -d --force-recreate
 for service in "${!storage[@]}"; do await is_stored "$service"; done
 await docker exec weir-user-1 weir status
 await docker exec weir-capless-1 weir health
+[[ $(docker exec weir-user-1 weir giveback promtail 2>&1) = *"original image"* ]] || fail "the advice of a giveback"
 docker exec weir-loki-1 wget -q -O /dev/null --header "Authorization: Bearer $token" alloy:12345/api/v1/overview \
   || fail "the token of the first container"

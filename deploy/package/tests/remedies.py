@@ -259,7 +259,19 @@ def give_back():
     wait(lambda: socket.create_connection(("127.0.0.1", 12345)))
     said = check_refusal("after the giveback, the status names Alloy", "alloy.service", "weir", "status")
     check("and advises no second collector", "systemctl" not in said, "" if "systemctl" not in said else said)
+    give_back_to_a_broken_alloy()
     run("systemctl", "stop", "alloy")
+
+
+def give_back_to_a_broken_alloy():
+    run("weir", "takeover", "alloy")
+    os.rename("/var/lib/alloy/run", "/var/lib/alloy/aside")
+    check_refusal("a giveback fails if Alloy ends at once", "does not keep running", "weir", "giveback", "alloy")
+    wait(lambda: show("alloy", "ActiveState") == "failed")
+    said = check_refusal("the status then names Alloy", "alloy.service has failed", "weir", "status")
+    os.rename("/var/lib/alloy/aside", "/var/lib/alloy/run")
+    follow_remedies(said.partition("\n")[0])
+    check("its remedy starts Alloy, and no Weir", show("alloy", "SubState") == "running" and show("weir", "ExecMainPID") == "0")
 
 
 def start_on_a_taken_port():

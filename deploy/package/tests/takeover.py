@@ -147,6 +147,20 @@ def give_back_a_backlog():
     service.finish("a crash with a backlog, an emptied /tmp, then giveback")
 
 
+def take_over_during_an_outage():
+    service = Service("outage", server="http_listen_port: 9081, grpc_listen_port: 0")
+    service.add(1)
+    service.flows()
+    run("systemctl", "stop", "store")
+    # The line is written after the switch, so that Promtail has none to lose.
+    adding = threading.Thread(target=lambda: wait(lambda: os.path.isdir("/var/lib/promtail/weir-outage.yaml")) and service.add(1))
+    adding.start()
+    check("a takeover warns of an endpoint that is down", "Warning: the endpoint" in run("weir", "takeover", "outage"))
+    adding.join()
+    start_loki()
+    service.finish("a takeover during an outage")
+
+
 def survive_a_failed_start():
     with Service("failing", START + "\nRestart=on-failure") as service:
         write("/var/lib/promtail/weir-failing.yaml", "a file in place of the storage folder")
@@ -185,6 +199,7 @@ share_a_folder()
 use_temporary_positions("hidden", "PrivateTmp=yes", "/tmp/positions.yaml")
 use_temporary_positions("runtime", "RuntimeDirectory=promtail", "/run/promtail/positions.yaml")
 give_back_a_backlog()
+take_over_during_an_outage()
 survive_a_failed_start()
 give_back_the_journal()
 run("systemctl", "stop", "store")

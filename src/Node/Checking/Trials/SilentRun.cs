@@ -18,6 +18,9 @@ namespace Weir.Node.Checking.Trials;
 /// <param name="part">The name of the run in the log.</param>
 internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string part)
 {
+    /// <summary>Tells the user when the run ends.</summary>
+    public string Ending { get; init; } = "press Ctrl-C to stop";
+
     /// <param name="open">Creates the client that receives the pushes for an endpoint of a component.</param>
     /// <returns>The exit code: 0 after a stop, 1 when the configuration cannot run.</returns>
     public async Task<int> RunAsync(Func<string, IEndpointOptions, IPushClient> open, CancellationToken cancel)
@@ -48,7 +51,7 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
             await node.Delivery.StartAsync(stop.Token);
             var errors = await node.Graph.LoadAsync(read.Plan, stop.Token);
             if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
-            log.Write(LogSeverity.Info, part, "nothing is delivered and no positions are saved; press Ctrl-C to stop");
+            log.Write(LogSeverity.Info, part, $"nothing is delivered and no positions are saved; {Ending}");
             await node.RunAsync(stop.Token);
             return 0;
         });

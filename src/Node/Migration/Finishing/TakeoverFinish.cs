@@ -77,7 +77,7 @@ internal sealed partial class TakeoverFinish
     }
 
     private static string DescribeRetry(ForeignService service) =>
-        $"When that is fixed, repeat: weir takeover {service.Name} --finish";
+        $"When that is fixed, repeat: sudo weir takeover {service.Name} --finish";
 
     /// <summary>Runs all checks and reads all files that it can while the old unit is still running.</summary>
     private static async Task<TakeoverFinish> PrepareAsync(ForeignService service)

@@ -45,7 +45,8 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
     {
         using var signals = new StopSignals(cancel);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(signals.Token);
-        var run = new SilentRun(settings, log, Part).RunAsync(Open, end.Token);
+        var ending = $"the result follows after {duration.TotalSeconds:0} s";
+        var run = new SilentRun(settings, log, Part) { Ending = ending }.RunAsync(Open, end.Token);
         try
         {
             var settling = Least(SettlingMax, duration / 4);

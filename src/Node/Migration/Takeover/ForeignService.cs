@@ -21,6 +21,9 @@ internal sealed class ForeignService(string name) : IForeignService
     /// <summary>How long a service that systemd has just started may take to execute its program.</summary>
     private static readonly TimeSpan ExecutedWithin = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long Promtail or Alloy is watched after a start. Both check their configuration sooner.</summary>
+    private static readonly TimeSpan WatchTime = TimeSpan.FromSeconds(3);
+
     private static readonly TimeSpan ListEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly string _unit = name.EndsWith(".service", StringComparison.Ordinal) ? name : $"{name}.service";
@@ -124,6 +127,17 @@ internal sealed class ForeignService(string name) : IForeignService
     {
         _ = await Systemctl.RunAsync("reset-failed", _unit); // fails for a unit that is not loaded
         return await Systemctl.ControlAsync("restart", _unit);
+    }
+
+    public async Task<string> ConfirmRunningAsync()
+    {
+        var started = await ServiceUnit.ShowAsync(_unit);
+        await Task.Delay(WatchTime, TimeProvider.System);
+        var now = await ServiceUnit.ShowAsync(_unit);
+        var isSameRun = now["InvocationID"] == started["InvocationID"];
+        if (isSameRun && now.Phase == ServicePhase.Running) return "";
+        return $"{name} starts its original binary again, but that does not keep running: fix the cause, and run "
+            + $"`{now.Installation.ReloadAndRestartCommand}`{await ServiceWait.ReadLogAsync(now)}";
     }
 
     public async Task<long?> StopWeirAsync()

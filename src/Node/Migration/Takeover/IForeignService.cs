@@ -17,6 +17,10 @@ internal interface IForeignService
     /// <summary>Starts or restarts the service, even if it has reached its start limit.</summary>
     Task<string> RestartAsync();
 
+    /// <summary>Watches the service's own program after a start. systemd reports that start as successful even if the
+    /// program ends at once.</summary>
+    Task<string> ConfirmRunningAsync();
+
     /// <returns>The number of undelivered entries, or null if Weir ended without writing the positions.</returns>
     Task<long?> StopWeirAsync();
 

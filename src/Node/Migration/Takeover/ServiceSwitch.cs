@@ -24,7 +24,8 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
         if (failed.Length > 0 && !isForced)
         {
             return $"{failed}\nWeir does not start, so it cannot deliver its backlog and hand over its positions. Fix "
-                + $"that and try again, or accept missing and duplicated lines: weir giveback --force {service.Name}";
+                + "that and try again, or accept missing and duplicated lines: "
+                + $"sudo weir giveback --force {service.Name}";
         }
 
         return await service.KeepTemporaryFilesAsync(async () =>
@@ -35,7 +36,8 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
             if (backlog is null && failed.Length == 0 && await StartWeirAsync() is "")
                 backlog = await service.StopWeirAsync();
             if (backlog != 0 && !isForced) return await RefuseAsync(backlog);
-            if (await RestoreAsync() is { Length: > 0 } problem) return problem;
+            var problem = await RestoreAsync();
+            if (problem.Length > 0) return backlog > 0 ? $"{problem}\n{DescribeBacklog(backlog)}" : problem;
             await output.WriteLineAsync($"{service.Name} runs its original binary again{Describe(backlog)}");
             return "";
         });
@@ -45,10 +47,12 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
     {
         0 => ", from where Weir stopped.",
         null => ". Weir did not stop cleanly: lines may be duplicated, and any backlog stays in Weir's spool until "
-            + $"`weir takeover {service.Name}`.",
-        _ => $", from where Weir stopped. {backlog} undelivered lines stay in Weir's spool until "
-            + $"`weir takeover {service.Name}`.",
+            + $"`sudo weir takeover {service.Name}`.",
+        _ => $", from where Weir stopped. {DescribeBacklog(backlog)}",
     };
+
+    private string DescribeBacklog(long? backlog) =>
+        $"{backlog} undelivered lines stay in Weir's spool until `sudo weir takeover {service.Name}`.";
 
     private async Task<string> RefuseAsync(long? backlog)
     {
@@ -56,7 +60,7 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
             ? $"Weir stopped without writing its positions (see `sudo journalctl -u {service.Name}`)"
             : $"{backlog} undelivered lines remain in Weir's spool";
         return ($"{reason}, so {service.Name} keeps running Weir. Try again later, or give it back anyway: "
-            + $"weir giveback --force {service.Name}\n{await service.RestartAsync()}").TrimEnd();
+            + $"sudo weir giveback --force {service.Name}\n{await service.RestartAsync()}").TrimEnd();
     }
 
     private async Task<string> StartWeirAsync()
@@ -67,6 +71,11 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
         return problem;
     }
 
-    private async Task<string> RestoreAsync() =>
-        await service.UninstallAsync() is { Length: > 0 } problem ? problem : await service.RestartAsync();
+    private async Task<string> RestoreAsync()
+    {
+        var problem = await service.UninstallAsync();
+        if (problem.Length == 0) problem = await service.RestartAsync();
+        if (problem.Length == 0) problem = await service.ConfirmRunningAsync();
+        return problem;
+    }
 }

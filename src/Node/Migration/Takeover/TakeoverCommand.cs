@@ -1,10 +1,9 @@
 using System.CommandLine;
 using System.ComponentModel;
-using System.Globalization;
 using System.Net;
 using Weir.Node.Configuration;
-using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
@@ -17,15 +16,8 @@ namespace Weir.Node.Migration.Takeover;
 /// its own program. Each program resumes where the other stopped.</summary>
 internal static class TakeoverCommand
 {
-    private const string Metric = "loki_write_sent_entries_total";
-
-    /// <summary>How long to wait for the first delivered line. A quiet host may have none.</summary>
-    private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(15);
-
     /// <summary>How long giveback lets Weir run if it had to start it.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
     /// <param name="finishAsync">Implements <c>--finish</c>. It returns why it failed, or "".</param>
     public static Command CreateTakeover(Func<ForeignService, TextWriter, Task<string>> finishAsync)
@@ -72,7 +64,8 @@ internal static class TakeoverCommand
             }
             catch (Exception unable) when (unable is IOException or UnauthorizedAccessException or Win32Exception)
             {
-                problem = $"{unable.Message} (this needs root and systemd)";
+                problem = Environment.IsPrivilegedProcess ? $"{unable.Message} (this needs root and systemd)"
+                    : $"{unable.Message} (this needs root: repeat the command with sudo)";
             }
 
             if (problem.Length == 0) return ExitCodes.Done;
@@ -118,15 +111,23 @@ internal static class TakeoverCommand
 
         if (host.IsDualStack)
             foreach (var hint in ListIPv4Hints(settings, read)) output.WriteLine(hint);
-        var delivery = FindListener(settings, read) is not { Port: > 0 } listens ? ""
-            : await CountDeliveredAsync(listens) is > 0 and var lines ? $" {lines} lines delivered so far."
-            : " No lines delivered yet.";
-        output.WriteLine(
-            $"{name} runs Weir, from where {settings.Dialect} stopped.{delivery}\nTo undo: weir giveback {name}");
-        output.WriteLine($"Before you remove the package of {settings.Dialect}: weir takeover {name} --finish");
+        var listener = FindListener(settings, read);
+        var delivery = listener is { Port: > 0 } ? await FirstDelivery.WatchAsync(listener) : null;
+        output.WriteLine($"{name} runs Weir, from where {settings.Dialect} stopped.{Describe(delivery, settings)}");
+        output.WriteLine($"To undo: sudo weir giveback {name}");
+        output.WriteLine($"Before you remove the package of {settings.Dialect}: sudo weir takeover {name} --finish");
         await PrintVariablesAsync(service.Unit, variables.Keys, isPackagedInUse, output);
         return "";
     }
+
+    private static string Describe(FirstDelivery? delivery, NodeSettings settings) => delivery switch
+    {
+        null => "",
+        { Lines: > 0 } => $" {delivery.Lines} lines delivered so far.",
+        { Retries: > 0 } => "\nWarning: the endpoint does not accept pushes: see `sudo weir status`. Weir keeps new "
+            + $"lines on disk, but those that {settings.Dialect} had read and not yet delivered are lost.",
+        _ => " No lines delivered yet.",
+    };
 
     private static async Task PrintVariablesAsync(
         string unit, IReadOnlyCollection<string> applied, bool isPackagedInUse, TextWriter output)
@@ -141,6 +142,12 @@ internal static class TakeoverCommand
     private static async Task<string> GiveAsync(string name, bool isForced, TextWriter output)
     {
         var service = new ForeignService(name);
+        if (!service.StartsWeir && OwnInstallation.Current.IsInContainer)
+        {
+            return "in a container, the image decides which program runs: wait until `weir lanes` shows no backlog, "
+                + "remove the flags that only Weir knows, and recreate the container with the original image";
+        }
+
         if (service.IsFinished) return $"the takeover of {name} is finished: Weir runs as weir.service";
         if (service.StartsWeir && !isForced && !(await ServiceUnit.ShowAsync(service.Unit)).HasFile)
             return $"the unit file of {name} is gone, so it could not start again: reinstall its package first";
@@ -170,28 +177,4 @@ internal static class TakeoverCommand
         settings.Address ?? (settings.Dialect != Dialect.Promtail ? ListenEndpoint.Default
             : ListenEndpoint.TryParse(read.ListenAddress ?? NodeSettings.PromtailPort, IPAddress.Any, out var listens)
                 ? listens : null);
-
-    private static async Task<long> CountDeliveredAsync(IPEndPoint listens)
-    {
-        var host = listens.Address.Equals(IPAddress.Any) || listens.Address.Equals(IPAddress.IPv6Any)
-            ? IPAddress.Loopback : listens.Address;
-        using var client = new HttpClient(Dialer.CreateHandler());
-        client.BaseAddress = new Uri($"http://{new IPEndPoint(host, listens.Port)}");
-        using var late = new CancellationTokenSource(DeliveryTime);
-        try
-        {
-            while (true)
-            {
-                var sum = (await client.GetStringAsync("/metrics", late.Token)).Split('\n')
-                    .Where(line => line.StartsWith(Metric, StringComparison.Ordinal))
-                    .Sum(line => double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
-                if (sum > 0) return (long)sum;
-                await Task.Delay(AskAgainAfter, late.Token);
-            }
-        }
-        catch (Exception unknown) when (unknown is HttpRequestException or OperationCanceledException)
-        {
-            return 0;
-        }
-    }
 }

@@ -61,14 +61,28 @@ internal static class ServiceWait
 
     private static async Task<string> ExplainAsync(ServiceUnit unit, string hint)
     {
-        // Suggest a takeover if Promtail or Alloy runs on this host. Starting the packaged service would only add a
-        // second collector.
+        // On a host with Promtail or Alloy, starting the packaged service would only add a second collector.
         var isIdle = unit is { Name: ServiceUnit.Packaged, Phase: ServicePhase.Stopped }
             && unit["UnitFileState"] != "enabled";
-        var collector = isIdle ? PackagedService.FindCollectorUnit() : null;
-        if (collector is null) return $"{Describe(unit)}{hint}{await ReadLogAsync(unit)}";
-        return $"no Weir runs on this host, and {collector}.service runs its own binary: to switch it to Weir, run "
-            + $"`sudo weir takeover {ShellWord.Quote(collector)}`";
+        var other = isIdle ? await DescribeOtherCollectorAsync() : null;
+        return other ?? $"{Describe(unit)}{hint}{await ReadLogAsync(unit)}";
+    }
+
+    /// <returns>Null unless Promtail or Alloy runs on this host, or has failed.</returns>
+    private static async Task<string?> DescribeOtherCollectorAsync()
+    {
+        var running = PackagedService.FindCollectorUnit();
+        if (running is not null)
+        {
+            return $"no Weir runs on this host, and {running}.service runs its own binary: to switch it to Weir, run "
+                + $"`sudo weir takeover {ShellWord.Quote(running)}`";
+        }
+
+        var units = await ServiceUnit.ShowAllAsync(["alloy.service", "promtail.service"]);
+        var failed = units.Where(unit => unit.HasFile)
+            .FirstOrDefault(unit => unit.Phase is ServicePhase.Failed or ServicePhase.AwaitsRestart);
+        if (failed is null) return null;
+        return $"no Weir runs on this host, and {Describe(failed)}{await ReadLogAsync(failed)}";
     }
 
     private static string Describe(ServiceUnit unit) => unit.Phase switch

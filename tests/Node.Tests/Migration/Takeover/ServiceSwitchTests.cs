@@ -68,6 +68,16 @@ public sealed class ServiceSwitchTests : CommandTrial
         Assert.Contains(report, Output.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Giveback_fails_if_the_original_program_does_not_keep_running()
+    {
+        var service = new Service(0) { OriginalFailure = "it has ended" };
+
+        Assert.Equal("it has ended", await Switch(service).GiveBackAsync(isForced: false));
+
+        Assert.Equal("", Output.ToString());
+    }
+
     private ServiceSwitch Switch(Service service) => new(service, Output, () => service.RecordAsync("settle"));
 
     /// <param name="backlogs">The result of each stop.</param>
@@ -85,7 +95,11 @@ public sealed class ServiceSwitchTests : CommandTrial
 
         public bool WeirStarts { get; init; } = true;
 
+        public string OriginalFailure { get; init; } = "";
+
         public Task<bool> IsRunningAsync() => Task.FromResult(IsRunning);
+
+        public Task<string> ConfirmRunningAsync() => Task.FromResult(OriginalFailure);
 
         public Task<string> InstallAsync(string command, bool needsStateDirectory)
         {
