@@ -166,10 +166,16 @@ public sealed class SyslogSourceTests : SyslogSourceRig
 
         await ApplyAsync(Udp);
         await Host.ReportedAsync(HealthState.Healthy, "listens on 127.0.0.1");
-        using var sender = new TcpClient();
 
         await UntilAsync(() => Source.Status is SyslogStatus { Listeners: [{ Protocol: "udp", Bound: not null }] });
-        await Assert.ThrowsAsync<SocketException>(async () => await sender.ConnectAsync("127.0.0.1", port));
+        // A process that another test starts has a copy of the socket until it runs its program.
+        await UntilAsync(IsRefused);
+
+        bool IsRefused()
+        {
+            using var sender = new TcpClient();
+            return Record.Exception(() => sender.Connect(IPAddress.Loopback, port)) is SocketException;
+        }
     }
 
     [Fact]
