@@ -104,7 +104,9 @@ internal sealed class NodeProcess(
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            return 0; // stopped while waiting to join
+            // Stopped during the start, which may wait to join a fleet.
+            if (before is not null) await before.PrecedeAfterFailureAsync();
+            return 0;
         }
     }
 

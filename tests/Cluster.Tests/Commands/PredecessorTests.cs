@@ -52,6 +52,28 @@ public sealed class PredecessorTests : SinkTrial
         return TakeTurnsAsync(promtail, "promtail", $"-config.file={configuration}");
     }
 
+    [Fact]
+    public async Task A_stop_during_the_start_writes_the_positions_of_a_killed_run()
+    {
+        var positions = Path.Combine(Data, "positions.yaml");
+        var configuration = Configure($$"""
+            server: {http_listen_address: 127.0.0.1, http_listen_port: {{LoopbackPort.Pick()}}}
+            positions: {filename: {{positions}}}
+            clients: [{url: "{{Sink.PushUrl}}"}]
+            scrape_configs: [{job_name: app, static_configs: [{labels: {job: app, __path__: "{{Log}}"} }]}]
+
+            """, "promtail.yml");
+        string[] arguments = ["promtail", $"-config.file={configuration}"];
+        await File.WriteAllTextAsync(Log, "one\n");
+        await using (var killed = await StartAsync(WeirProcess.Binary, arguments)) await killed.KillAsync();
+
+        await using var weir = WeirProcess.RunAs(WeirProcess.Binary, Folder, arguments);
+        await weir.SaidAsync("level="); // its first message, which comes before the spool is opened
+        Assert.Equal(0, await weir.StopAsync());
+
+        Assert.Contains($"\"{Log}\": \"4\"", await File.ReadAllTextAsync(positions), StringComparison.Ordinal);
+    }
+
     private async Task TakeTurnsAsync(FormerProgram former, string name, params string[] arguments)
     {
         var program = Path.Combine(Folder, name);

@@ -45,7 +45,7 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
     {
         using var signals = new StopSignals(cancel);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(signals.Token);
-        var ending = $"the result follows after {duration.TotalSeconds:0} s";
+        var ending = $"the result follows after {duration.TotalSeconds:0} s, and Ctrl-C ends the run without one";
         var run = new SilentRun(settings, log, Part) { Ending = ending }.RunAsync(Open, end.Token);
         try
         {

@@ -58,9 +58,9 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         _hasFollowed = true;
     }
 
-    /// <summary>Writes Promtail's positions file after a failed start, so that <c>weir giveback</c> can return a node
-    /// that has crashed and no longer starts to Promtail. Alloy's positions files are not written, because they contain
-    /// labels that only running sources can provide.</summary>
+    /// <summary>Writes Promtail's positions file after a start that failed or was stopped, so that a node that has
+    /// crashed before can still be given back to Promtail. Alloy's positions files are not written, because they
+    /// contain labels that only running sources can provide.</summary>
     public async Task PrecedeAfterFailureAsync()
     {
         try
