@@ -11,12 +11,13 @@ internal class MemoryRelease(TimeProvider time)
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(15);
 
-    /// <summary>The shared pool releases a thread's cached buffer only after two collections this far apart.</summary>
-    private static readonly TimeSpan PoolAge = TimeSpan.FromSeconds(31);
-
     // The number of calm periods in a row that end a burst. They add up to a minute, so that a scrape once a minute
     // counts as steady work, and keeps its buffers.
     private const int CalmPeriods = 4;
+
+    // The further calm periods until the release. The shared pool releases a thread's cached buffer only after two
+    // collections that are more than 30 s apart.
+    private const int AgingPeriods = 3;
 
     // A period is calm if it used less than a quarter of the CPU time of the busiest period.
     private const int BurstFactor = 4;
@@ -43,14 +44,7 @@ internal class MemoryRelease(TimeProvider time)
         Release();
         while (true)
         {
-            if (await WaitForCalmAsync(used, cancel))
-            {
-                AgeBuffers();
-                await Task.Delay(PoolAge, time, cancel);
-                AgeBuffers();
-                Release();
-            }
-
+            await ReleaseAfterBurstAsync(used, cancel);
             await WaitForCollectionAsync().WaitAsync(cancel);
             used = ProcessorTime;
         }
@@ -100,21 +94,28 @@ internal class MemoryRelease(TimeProvider time)
     /// then.</summary>
     protected virtual Task WaitForCollectionAsync() => new Garbage().Collected.Task;
 
-    /// <returns>True when a burst has ended; false if there was no burst.</returns>
-    private async Task<bool> WaitForCalmAsync(TimeSpan used, CancellationToken cancel)
+    /// <summary>Releases memory when a burst has ended, or returns if there is no burst. If work resumes, the wait
+    /// begins again: a release pauses the node, and a writer with 10,000 hosts for more than a second.</summary>
+    private async Task ReleaseAfterBurstAsync(TimeSpan used, CancellationToken cancel)
     {
         var busiest = TimeSpan.Zero;
-        for (var calm = 0; calm < CalmPeriods;)
+        for (var calm = 0; calm < CalmPeriods + AgingPeriods;)
         {
             await Task.Delay(Period, time, cancel);
             var spent = ProcessorTime - used;
             used += spent;
             if (spent > busiest) busiest = spent;
-            if (busiest < BurstMin) return false;
+            if (busiest < BurstMin) return;
             calm = spent * BurstFactor < busiest ? calm + 1 : 0;
+            if (calm == CalmPeriods)
+            {
+                AgeBuffers();
+                used = ProcessorTime; // the collection must not count as resumed work
+            }
         }
 
-        return true;
+        AgeBuffers();
+        Release();
     }
 
     private sealed class Garbage

@@ -9,10 +9,10 @@ public sealed class MemoryReleaseTests
 {
     [Theory]
     [InlineData("10", 2_000, 5)] // a start, and a node at rest
-    [InlineData("10 116", 2_000, 5_000)] // a backlog at the start
+    [InlineData("10 130", 2_000, 5_000)] // a backlog at the start
     [InlineData("10", 2_000, 200, 200, 200, 200, 200, 200, 200, 200, 200, 200, 200, 200)]
     [InlineData("10", 2_000, 900, 0, 0, 0, 900, 0, 0, 0, 900, 0, 0, 0, 900, 0)] // a scrape a minute
-    [InlineData("10 146", 2_000, 200, 200, 9_000, 200, 200, 200, 200, 200, 200, 200, 200)]
+    [InlineData("10 160", 2_000, 200, 200, 9_000, 200, 200, 200, 200, 200, 200, 200, 200)]
     public void Memory_goes_back_after_the_start_and_after_a_burst(string seconds, params int[] work)
     {
         var time = new ManualTime();
@@ -21,6 +21,31 @@ public sealed class MemoryReleaseTests
         Run(node, time);
 
         Assert.Equal(seconds, string.Join(' ', node.Released));
+    }
+
+    [Theory]
+    [InlineData("10", 0, 9_000, 0, 0, 0, 0, 4_000, 4_000, 4_000, 4_000, 4_000, 4_000, 4_000, 4_000, 4_000, 4_000)]
+    [InlineData("10 235", 0, 9_000, 0, 0, 0, 0, 0, 0, 4_000)]
+    [InlineData("10 205", 0, 120, 0, 0, 0, 0, 40)] // the resumed work alone would be no burst
+    public void Work_that_resumes_postpones_the_release_until_the_node_is_calm_again(string seconds, params int[] work)
+    {
+        var time = new ManualTime();
+        var node = new ScriptedNode(time, work);
+
+        Run(node, time, until: 250);
+
+        Assert.Equal(seconds, string.Join(' ', node.Released));
+    }
+
+    [Fact]
+    public void Its_own_collections_do_not_postpone_the_release()
+    {
+        var time = new ManualTime();
+        var node = new ScriptedNode(time, [0, 200]) { CollectionMilliseconds = 100 };
+
+        Run(node, time);
+
+        Assert.Equal([10, 130], node.Released);
     }
 
     [Theory]
@@ -59,10 +84,10 @@ public sealed class MemoryReleaseTests
         Assert.InRange(buffers.Count(buffer => buffer.IsAlive), 0, buffers.Length / 2);
     }
 
-    private static void Run(ScriptedNode node, ManualTime time, int deliveredAt = 1) =>
+    private static void Run(ScriptedNode node, ManualTime time, int deliveredAt = 1, int until = 200) =>
         new Schedule(1).Run(time, TimeSpan.FromHours(1), () => Task.WhenAny(
             node.RunAsync(Task.Delay(TimeSpan.FromSeconds(deliveredAt), time), default),
-            Task.Delay(TimeSpan.FromSeconds(200), time)));
+            Task.Delay(TimeSpan.FromSeconds(until), time)));
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference[] FillPool()
@@ -76,17 +101,18 @@ public sealed class MemoryReleaseTests
     private sealed class ScriptedNode(ManualTime time, int[] work) : MemoryRelease(time)
     {
         private readonly Func<int> _seconds = () => (int)time.GetElapsedTime(ManualTime.FirstTimestamp).TotalSeconds;
+        private int _collections;
+
+        public int CollectionMilliseconds { get; init; }
 
         public List<int> Released { get; } = [];
 
         public List<int> PagesReleased { get; } = [];
 
-        protected override TimeSpan ProcessorTime =>
-            TimeSpan.FromMilliseconds(work.Take(1 + Math.Max(0, _seconds() - 10) / 15).Sum());
+        protected override TimeSpan ProcessorTime => TimeSpan.FromMilliseconds(
+            work.Take(1 + Math.Max(0, _seconds() - 10) / 15).Sum() + _collections * CollectionMilliseconds);
 
-        protected override void AgeBuffers()
-        {
-        }
+        protected override void AgeBuffers() => _collections++;
 
         protected override void Release() => Released.Add(_seconds());
 
