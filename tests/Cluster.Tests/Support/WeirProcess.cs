@@ -62,7 +62,7 @@ public sealed class WeirProcess : IAsyncDisposable
     private static WeirProcess Run(ProcessStartInfo start)
     {
         (start.RedirectStandardError, start.RedirectStandardOutput) = (true, true);
-        start.Environment.Remove("DOTNET_gcConcurrent"); // test.sh sets it, and nodes must collect as installed
+        start.Environment.Remove("DOTNET_gcConcurrent"); // set by test.sh; it would override the node's setting
         var weir = new WeirProcess(new Process { StartInfo = start });
         weir._process.OutputDataReceived += (_, line) => weir.Note(line.Data);
         weir._process.ErrorDataReceived += (_, line) => weir.Note(line.Data);

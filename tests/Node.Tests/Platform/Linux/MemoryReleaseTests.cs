@@ -12,6 +12,8 @@ public sealed class MemoryReleaseTests
     [InlineData("10 130", 2_000, 5_000)] // a backlog at the start
     [InlineData("10", 2_000, 200, 200, 200, 200, 200, 200, 200, 200, 200, 200, 200, 200)]
     [InlineData("10", 2_000, 900, 0, 0, 0, 900, 0, 0, 0, 900, 0, 0, 0, 900, 0)] // a scrape a minute
+    [InlineData("10", 2_000, 900, 0, 0, 0, 0, 0, 900, 0, 0, 0, 0, 0, 900)] // a scrape every 90 s
+    [InlineData("10 130", 2_000, 900, 0, 0, 0, 0, 0, 0, 0, 900)] // a scrape every two minutes
     [InlineData("10 160", 2_000, 200, 200, 9_000, 200, 200, 200, 200, 200, 200, 200, 200)]
     public void Memory_goes_back_after_the_start_and_after_a_burst(string seconds, params int[] work)
     {
