@@ -62,7 +62,7 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         await fleet.OpenAsync();
         foreach (var name in Names) fleet.Join(name);
         foreach (var name in Names.Except(["alive", "older", "unreported"])) fleet.Depart(name);
-        fleet.Settle();
+        await fleet.SettleAsync();
         return fleet;
     }
 
@@ -76,7 +76,7 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         if (!isSettled) return next;
         next.Hear("alive");
         next.Hear("older");
-        next.Settle();
+        await next.SettleAsync();
         return next;
     }
 
@@ -153,12 +153,17 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         Api = await AdminRig.StartAsync([.. _writer.Part.Routes, check, hosts, config, this]);
     }
 
-    private void Settle()
+    private async Task SettleAsync()
     {
+        const string Component = "cluster.rejected_hosts";
         Pass(60);
         _inventory.Rejected.Add("rejected");
         var fault = _inventory.Rejected.Review(_ => false)!;
-        _writer.Beside.Add(ComponentState.Create("cluster.rejected_hosts", fault, Time.GetUtcNow()));
+        _writer.Beside.Add(ComponentState.Create(Component, fault, Time.GetUtcNow()));
+
+        // Publish the problem now. Otherwise, the writer's own loop might do so between two requests of a test.
+        await _writer.Part.Participation.Presence.PublishAsync(default);
+        await _writer.UntilAsync("/api/v1/nodes", nodes => $"{nodes}".Contains(Component, StringComparison.Ordinal));
     }
 
     private void Join(string name)
