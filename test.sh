@@ -20,6 +20,7 @@ cd "$(dirname "$0")" || exit
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 PATH=$PATH:/usr/sbin:/sbin
 # CPU time limits the run, and compilers, test hosts and nodes live for minutes at most. So the runtime neither profiles
 # nor write-protects generated code, neither collects in the background nor keeps the heap small, and idle threads sleep.
+# WeirProcess removes DOTNET_gcConcurrent for the nodes that it starts, so that writers collect as they do when installed.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 \
   DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 # As in Node.csproj, it optimizes a method after 2,000 calls instead of 30.
