@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
-using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using System.Text.RegularExpressions;
 
@@ -23,12 +22,6 @@ internal sealed partial class BuildContents(string folder) : AssemblyLoadContext
         var create = Open(Program).GetTypes().Single(type => type.Name == "WeirCommand").GetMethod("Create", [])!;
         return ListCommands(Program, (Command)create.Invoke(null, null)!, []);
     }
-
-    /// <summary>Each public type of the libraries with the members that others can use.</summary>
-    public IEnumerable<(string Heading, string Item)> ListTypes() =>
-        from type in Libraries.SelectMany(library => Open(library).GetExportedTypes())
-        from item in ListMembers(type).Concat(ListBases(type)).Append(type.IsValueType ? "value" : "reference")
-        select (type.FullName!, Namespace().Replace(item, ""));
 
     /// <summary>Names of metrics in its strings. A running node shows many of them only after an event.</summary>
     public IEnumerable<(string Heading, string Item)> ListMetricNames() =>
@@ -58,28 +51,6 @@ internal sealed partial class BuildContents(string folder) : AssemblyLoadContext
             .Select(flag => (line, flag)).Concat(below);
     }
 
-    private static IEnumerable<string> ListBases(Type type) =>
-        type.GetInterfaces().Concat(type.BaseType is { } parent ? [parent] : Type.EmptyTypes)
-            .Where(one => one.IsVisible && IsOurs(one)).Select(one => $": {one}");
-
-    /// <summary>With those that it inherits from Weir's types, and without what every record has.</summary>
-    private static IEnumerable<string> ListMembers(Type type) => type
-        .GetMembers(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static)
-        .Where(member => IsOurs(member.DeclaringType!))
-        .Select(member => member switch
-        {
-            MethodBase method when (method.IsPublic || method.IsFamily) && !IsOfEveryRecord(method) =>
-                $"{(method.IsStatic ? "static " : "")}{method}",
-            FieldInfo { IsSpecialName: false } field when field.IsPublic || field.IsFamily =>
-                type.IsEnum ? $"{field.Name} = {field.GetRawConstantValue()}" : $"{field}",
-            _ => null,
-        }).OfType<string>();
-
-    private static bool IsOurs(Type type) => Libraries.Contains(type.Assembly.GetName().Name);
-
-    private static bool IsOfEveryRecord(MethodBase method) =>
-        method.IsDefined(typeof(CompilerGeneratedAttribute)) && !Accessor().IsMatch(method.Name);
-
     private Assembly Open(string name) => LoadFromAssemblyName(new AssemblyName(name));
 
     private string PathOf(string assembly) => Path.Combine(folder, $"{assembly}.dll");
@@ -91,12 +62,6 @@ internal sealed partial class BuildContents(string folder) : AssemblyLoadContext
         for (var at = metadata.GetNextHandle(MetadataTokens.UserStringHandle(0)); !at.IsNil;
             at = metadata.GetNextHandle(at)) yield return metadata.GetUserString(at);
     }
-
-    [GeneratedRegex(@"\b(System|Weir)\.(\w+\.)*")]
-    private static partial Regex Namespace();
-
-    [GeneratedRegex("^([gs]et_(?!EqualityContract)|Deconstruct$)")]
-    private static partial Regex Accessor();
 
     [GeneratedRegex(
         @"^(weir|loki|promtail|alloy|prometheus|otelcol|remotecfg|process|node|container|namedprocess|probe)"

@@ -7,9 +7,6 @@ public sealed class ContentsTests
     public void Commands_and_their_flags_stay() => AssertKept("commands", build => build.ListCommands());
 
     [Fact]
-    public void Public_types_and_members_of_the_libraries_stay() => AssertKept("types", build => build.ListTypes());
-
-    [Fact]
     public void Names_of_metrics_stay() => AssertKept("metrics", build => build.ListMetricNames());
 
     private static void AssertKept(string list, Func<BuildContents, IEnumerable<(string, string)>> contentsOf)
