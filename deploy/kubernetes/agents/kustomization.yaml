@@ -13,4 +13,4 @@ configMapGenerator:
 images:
   - name: weir
     newName: weir
-    newTag: 0.12.0
+    newTag: 0.13.0

@@ -23,10 +23,10 @@ secretGenerator:
 images:
   - name: weir
     newName: weir
-    newTag: 0.12.0
+    newTag: 0.13.0
   - name: weir-writer
     newName: weir-writer
-    newTag: 0.12.0
+    newTag: 0.13.0
 patches:
   - target: {kind: DaemonSet, name: weir-agent}
     patch: |

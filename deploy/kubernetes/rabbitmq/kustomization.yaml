@@ -13,7 +13,7 @@ configMapGenerator:
 images:
   - name: weir
     newName: weir
-    newTag: 0.12.0
+    newTag: 0.13.0
 patches:
   - target: {kind: DaemonSet, name: weir-agent}
     patch: |
