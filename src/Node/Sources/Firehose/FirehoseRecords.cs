@@ -121,7 +121,7 @@ internal sealed class FirehoseRecords(
     private LabelSet? LabelsOf(IReadOnlyDictionary<string, string> labels) =>
         options.RelabelRules.Apply(labels) is { } kept ? lines.LabelsOf(kept) : null;
 
-    /// <returns>Null if the record is corrupt, or decompresses to nothing or to more than
+    /// <returns>Null if the record is corrupt or truncated, or decompresses to nothing or to more than
     /// <see cref="RecordBytesMax"/>.</returns>
     private byte[]? Unpack(byte[] packed, int length)
     {
@@ -136,7 +136,7 @@ internal sealed class FirehoseRecords(
                 Hold(read * 2L); // reserve memory for the decompressed bytes and their lines
             }
 
-            return unpacked.Length > 0 ? unpacked.ToArray() : null; // a truncated record yields its readable part
+            return unpacked.Length > 0 ? unpacked.ToArray() : null;
         }
         catch (InvalidDataException)
         {

@@ -103,6 +103,7 @@ public sealed class ScrapeComponentTests
             "the response is larger than 4KiB, the body_size_limit"
         },
         { "connection", CutAsync, "" },
+        { "connection", context => TruncatedGzip.AnswerAsync(context, "a 1\nb 2\n"), "" },
     };
 
     [Theory]

@@ -55,6 +55,10 @@ public sealed class OtlpAnswerTests
         Assert.Equal((207, "4 were rejected: old"), (answer.Status, answer.Detail));
     }
 
+    [Fact]
+    public void A_truncated_answer_is_unreadable() =>
+        Assert.Null(OtlpAnswer.Decompress(Pack(FourRejected)[..^9], "gzip"));
+
     [Theory]
     [InlineData(503, "application/octet-stream")]
     [InlineData(260, "application/octet-stream")]

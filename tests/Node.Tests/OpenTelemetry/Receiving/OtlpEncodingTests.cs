@@ -63,6 +63,22 @@ public sealed class OtlpEncodingTests : OtlpTrial
         Assert.Equal("received message larger than max (4096 bytes)", status.Message);
     }
 
+    [Theory]
+    [InlineData("gzip")]
+    [InlineData("deflate")]
+    [InlineData("snappy")]
+    [InlineData("x-snappy-framed")]
+    [InlineData("zstd")]
+    public async Task A_truncated_body_is_refused(string encoding)
+    {
+        await StartAsync();
+
+        using var answer = await PostAsync("/v1/logs", Pack(Logs.ToByteArray(), encoding)[..^1], Protobuf, encoding);
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Empty(Receiver.Records);
+    }
+
     [Fact]
     public async Task Damaged_bodies_are_answered_whatever_they_are()
     {

@@ -171,6 +171,18 @@ public sealed class SourceMapLookupTests : FaroTrial
     }
 
     [Fact]
+    public async Task A_truncated_map_is_a_failed_download()
+    {
+        await using var site = await SiteAsync();
+        site.Pages["/js/app.js.map"] = context => TruncatedGzip.AnswerAsync(context, Map);
+        await MapsAsync($"download_from_origins = [\"{site.Origin}\"]");
+
+        Assert.False(await IsMappedAsync($"{site.Origin}/js/app.js"));
+
+        AssertMetric(Failures, "reason='download'", 1);
+    }
+
+    [Fact]
     public async Task Redirects_come_to_an_end()
     {
         await using var site = await SiteAsync();

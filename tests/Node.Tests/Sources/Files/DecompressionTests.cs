@@ -88,10 +88,9 @@ public sealed class DecompressionTests
             var got = Encoding.UTF8.GetString(read, 0, content.Read(read, 0));
 
             Assert.StartsWith(got, text, StringComparison.Ordinal);
-            // The last byte of gzip is a zero, and the padding stands in for it.
-            if (length != whole.Length - 1) Assert.Equal(length == whole.Length, content.IsComplete);
+            Assert.Equal(length == whole.Length, content.IsComplete);
             if (content.IsComplete) Assert.Equal(text, got);
-            Assert.Equal(content.IsComplete, content.Damage is null);
+            Assert.Equal(content.IsComplete ? null : "file.archive_truncated", content.Damage?.Code);
         }
     }
 

@@ -79,6 +79,18 @@ public sealed class FirehoseSourceTests() : PushTrial("loki.source.awsfirehose.t
         Assert.Equal(2, Host.Metrics.Sum("loki_source_awsfirehose_record_errors"));
     }
 
+    [Fact]
+    public async Task A_truncated_record_is_a_loss_and_gives_no_cut_line()
+    {
+        await StartAsync();
+        var whole = Packed(string.Join(' ', Enumerable.Range(0, 500)));
+
+        await PostAsync(Request(Base64(whole.AsSpan(0, whole.Length / 2)), Base64("good"u8)));
+
+        Assert.Equal(["good"], Receiver.Lines);
+        Assert.Equal(1, Host.Metrics.Sum("loki_source_awsfirehose_record_errors"));
+    }
+
     [Theory]
     [InlineData("{", "")]
     [InlineData("null", "")]

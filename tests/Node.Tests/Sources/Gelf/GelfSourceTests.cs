@@ -89,6 +89,7 @@ public sealed class GelfSourceTests : IAsyncLifetime
         [
             "no json"u8.ToArray(), "[1]"u8.ToArray(), "{"u8.ToArray(), [], [0x1f, 0x8b, 8, 1, 2], [0x78, 1],
             Pack(new string(' ', 2_000_000), "gzip"), // longer than a message may be
+            Pack(Message, "gzip")[..^1], Pack(Message, "zlib")[..^1],
         ];
         foreach (var datagram in damaged) await _sender.SendAsync(datagram);
         await _sender.SendAsync(new byte[] { 0x1e, 0x0f, 1, 2 }); // a chunk without a head

@@ -89,7 +89,7 @@ internal sealed class BlackboxProber(
             probe.Fail(FailureText.AddStep($"timed out after {limit.TotalSeconds} s", cancelled));
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException or SocketException
-            or AuthenticationException or ComponentException or UnauthorizedAccessException)
+            or AuthenticationException or ComponentException or UnauthorizedAccessException or InvalidDataException)
         {
             probe.Fail(FailureText.Of(fault));
         }

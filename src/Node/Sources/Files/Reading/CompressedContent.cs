@@ -90,7 +90,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     {
         Dispose();
         _window = ArrayPool<byte>.Shared.Rent(WindowBytes);
-        _source = new HandleStream(file, isPadded: format != CompressionFormat.Bzip2);
+        _source = new HandleStream(file);
         _stream = format switch
         {
             CompressionFormat.Gzip => new GZipStream(_source, CompressionMode.Decompress),
@@ -108,38 +108,30 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         var length = Math.Min(_window.Length - at, WindowBytes / 4);
         try
         {
-            var read = ReadStream(_window.AsSpan(at, length));
+            var read = _stream!.Read(_window.AsSpan(at, length));
             if (_end < _head.Length)
                 _window.AsSpan(at, (int)Math.Min(read, _head.Length - _end)).CopyTo(_head.AsSpan((int)_end));
             _end += read;
+            if (read > 0) return;
+            // The decoders accept an empty file, but an archive always has a header.
+            if (_source!.Position == 0) Damage = FileFaults.ArchiveTruncated;
+            else IsComplete = true;
         }
         catch (InvalidDataException)
         {
             // Record the damage, which ends the content here. Decompression is retried when the file changes.
-            Damage = _source!.PaddingReads > 0 ? FileFaults.ArchiveTruncated : FileFaults.ArchiveCorrupt;
+            Damage = _source!.IsAtEnd ? FileFaults.ArchiveTruncated : FileFaults.ArchiveCorrupt;
         }
-    }
-
-    /// <remarks>.NET's decompression streams do not report truncated input. To detect it, one zero byte is appended to
-    /// the file. A complete stream ignores that byte. A truncated stream decodes it, or asks for more.</remarks>
-    private int ReadStream(Span<byte> destination)
-    {
-        var read = _stream!.Read(destination);
-        if (read > 0 && _source!.PaddingReads == 0) return read;
-        if (read > 0 || _source!.PaddingReads > 1 || _source.Position == 0) Damage = FileFaults.ArchiveTruncated;
-        else IsComplete = true;
-        return 0;
     }
 
     /// <summary>Reads a file sequentially from its start. It uses positional reads, because it shares the file
     /// descriptor and must not move its offset.</summary>
-    /// <param name="isPadded">Whether one zero byte is appended to the file's content.</param>
-    private sealed class HandleStream(SafeFileHandle file, bool isPadded) : SequentialStream
+    private sealed class HandleStream(SafeFileHandle file) : SequentialStream
     {
         private long _offset;
 
-        /// <summary>The number of reads past the end of the file.</summary>
-        public int PaddingReads { get; private set; }
+        /// <summary>Whether the decoder has asked for more than the file has.</summary>
+        public bool IsAtEnd { get; private set; }
 
         public override long Position
         {
@@ -151,11 +143,10 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
 
         public override int Read(Span<byte> buffer)
         {
-            var read = PaddingReads > 0 ? 0 : RandomAccess.Read(file, buffer, _offset);
+            var read = IsAtEnd ? 0 : RandomAccess.Read(file, buffer, _offset);
             _offset += read;
-            if (read > 0 || !isPadded || ++PaddingReads > 1) return read;
-            buffer[0] = 0;
-            return 1;
+            IsAtEnd = read == 0;
+            return read;
         }
     }
 }

@@ -146,6 +146,16 @@ public sealed class ProbeTests
     }
 
     [Fact]
+    public async Task A_truncated_compressed_body_fails_the_probe()
+    {
+        await using var server = await LoopbackServer.StartAsync(context => TruncatedGzip.AnswerAsync(context, "ok"));
+        await using var rig = new BlackboxRig(
+            "modules: { a: { prober: http, http: { preferred_ip_protocol: ip4, compression: gzip } } }");
+
+        Assert.Contains("probe_success 0", await rig.ProbeAsync($"localhost:{server.Port}", "a"));
+    }
+
+    [Fact]
     public async Task A_name_that_only_the_proxy_knows_is_left_to_it()
     {
         await using var proxy = await LoopbackServer.StartAsync(context =>
