@@ -63,9 +63,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         Write(0, 3);
 
         var source = await StartAsync(Target("web"));
-        using var late = new CancellationTokenSource(Signals.Patience);
-        while (source.Status is not IReadOnlyList<TailStatus> { Count: 1 } tails || tails[0].State != "ended")
-            await Task.Delay(20, late.Token);
+        await UntilEndedAsync(source);
 
         Assert.Equal(3, _receiver.Lines.Count);
     }
@@ -123,6 +121,41 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         Write(0, 1);
 
         Assert.Equal(["line 0"], await _receiver.LinesAsync(1));
+    }
+
+    [Fact]
+    public async Task A_finished_init_container_is_left_until_discovery_shows_its_next_run()
+    {
+        _cluster.EndsLogs = true;
+        PutFinishedInit(run: 0);
+        Write(0, 2);
+        var source = await StartAsync(TargetOfRun(0));
+        await UntilEndedAsync(source);
+
+        _cluster.Restart("web");
+        Write(2, 2);
+        PutFinishedInit(run: 1);
+        await ApplyAsync(source, TargetOfRun(1));
+
+        await _receiver.LinesAsync(4);
+        await UntilEndedAsync(source);
+        Assert.Equal(["line 0", "line 1", "line 2", "line 3"], _receiver.Lines);
+    }
+
+    [Fact]
+    public async Task An_init_container_whose_target_has_no_container_id_is_polled_for_its_next_run()
+    {
+        _cluster.EndsLogs = true;
+        PutFinishedInit(run: 0);
+        Write(0, 2);
+        await StartAsync(Target("web"));
+        await _cluster.AskedAsync("/log", times: 3);
+
+        _cluster.Restart("web");
+        Write(2, 2);
+        PutFinishedInit(run: 1);
+
+        Assert.Equal(["line 0", "line 1", "line 2", "line 3"], await _receiver.LinesAsync(4));
     }
 
     [Fact]
@@ -329,6 +362,25 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         }
         """);
 
+    private void PutFinishedInit(int run) => _cluster.Put(KubernetesTargetsTests.Pods, $$"""
+        {
+          "metadata": {"name": "p", "namespace": "shop", "uid": "uid-p"},
+          "spec": {"initContainers": [{"name": "web"}]},
+          "status": {"phase": "Running", "initContainerStatuses": [
+            {"name": "web", "containerID": "cri://{{run}}", "restartCount": {{run}}, "state": {"terminated": {} } }]}
+        }
+        """);
+
+    private static async Task UntilEndedAsync(PodLogSource source)
+    {
+        using var late = new CancellationTokenSource(Signals.Patience);
+        while (source.Status is not IReadOnlyList<TailStatus> { Count: 1 } tails || tails[0].State != "ended")
+            await Task.Delay(20, late.Token);
+    }
+
+    private static Dictionary<string, string> TargetOfRun(int run) =>
+        new(Target("web")) { ["__meta_kubernetes_pod_container_id"] = $"cri://{run}" };
+
     private static Dictionary<string, string> Target(string container) => new()
     {
         ["__meta_kubernetes_namespace"] = "shop", ["__meta_kubernetes_pod_name"] = "p",
@@ -346,13 +398,14 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     {
         var source = new PodLogSource(_host, _positions, client => new KubernetesApi(
             KubernetesServer.Of(client, _ => null), _deadlines, ReadTick.For(TimeProvider.System)), () => null);
-        await source.ApplyAsync(
-            (object)new PodLogOptions { Targets = [target], ForwardTo = [_receiver], Client = _cluster.Client },
-            default);
+        await ApplyAsync(source, target);
         var stop = new CancellationTokenSource();
         _runs.Add((stop, source.RunAsync(stop.Token)));
         return source;
     }
+
+    private async Task ApplyAsync(PodLogSource source, Dictionary<string, string> target) => await source.ApplyAsync(
+        (object)new PodLogOptions { Targets = [target], ForwardTo = [_receiver], Client = _cluster.Client }, default);
 
     private async Task StopAsync()
     {

@@ -94,26 +94,32 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         new(target.Key, target.Name, new TailLabels(target.Labels, null), context.Host.Time, changed);
 
     private readonly Signal _restarted = new();
-    private string _containerId = target.ContainerId;
+    private volatile string _containerId = target.ContainerId;
+    private volatile bool _hasUnreadRun;
     private volatile string? _readId; // the container id in the status before the last read
     private bool _isRunning; // whether the container was running at the last FindFateAsync
     private bool _isReplaced; // another pod has taken the name, and its log is not this container's
     private long? _handedOverAt;
+    private ContainerPlace? _start;
 
     private enum Fate : byte
     {
         /// <summary>The container is running, or may run again.</summary>
         Open,
 
-        /// <summary>The container will never run again, but its log still exists.</summary>
+        /// <summary>The container will not be restarted, but its log still exists.</summary>
         Over,
 
         /// <summary>The pod was deleted, or replaced by another pod with the same name.</summary>
         Gone,
     }
 
-    /// <summary>The container will not run again, and its log was read to the end.</summary>
+    /// <summary>The container will not be restarted, and its log was read to the end.</summary>
     public bool HasEnded { get; private set; }
+
+    /// <summary>Whether discovery has shown a run that began after the last read. The kubelet repeats even finished
+    /// init containers when it recreates the pod's sandbox, as after a reboot.</summary>
+    public bool HasUnreadRun => _hasUnreadRun;
 
     public TailStatus Status => _progress.Status;
 
@@ -127,13 +133,16 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         if (latest.ContainerId == _containerId) return;
         if (_containerId.Length > 0 && latest.ContainerId.Length > 0 && latest.ContainerId != _readId)
             _progress.Runs.NoteStarted(UnixNanoseconds.Of(context.Host.Time.GetUtcNow()));
+        if (latest.ContainerId.Length > 0 && latest.ContainerId != _readId) _hasUnreadRun = true;
         _containerId = latest.ContainerId;
         _restarted.Set();
     }
 
-    /// <summary>Runs until the container has ended permanently, or until it is cancelled.</summary>
+    /// <summary>Runs until the container has ended, or until it is cancelled. It is called again for a later
+    /// run.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
+        HasEnded = false;
         await context.Host.Supervisor.CreateChild(target.Name, "container", $"{_source.Component}/{target.Key}")
             .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
         _progress.State = "ended";
@@ -182,7 +191,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     private async Task FollowAsync(CancellationToken cancel)
     {
         var position = await context.Positions.ResumeAsync(_source, cancel);
-        var place = position is null ? StartOf() : ContainerPlace.Of(position);
+        _start ??= StartOf();
+        var place = position is null ? _start : ContainerPlace.Of(position);
         var own = context with { Silence = _silence };
         await using var output = new LogOutput(own, _progress, place);
         _handedOverAt ??= context.IsClustered() || !context.Logs.Contains(target.Key) ? place.Latest : 0;
@@ -236,6 +246,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             _progress.State = "following";
             var probe = new LogProbe(context, target.Key, PodRuns.Traits);
             var isFlushed = await output.TryFlushAsync(probe, IsStoppedAsync, cancel);
+            _hasUnreadRun = false;
             var status = await FindStatusAsync(cancel);
             // The pod counts as replaced only if its UID matched earlier, because a hand-written target may have a
             // wrong UID.
@@ -314,6 +325,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         var states = init is not null ? pod.Status?.InitContainerStatuses : pod.Status?.ContainerStatuses;
         var end = states?.FirstOrDefault(one => one.Name == target.Container)?.State?.Terminated;
         if (end is null || container is { RestartPolicy: "Always" } or { RestartPolicyRules.Count: > 0 }) return false;
+        // Without a container id in the target, only polling shows that an init container runs again.
+        if (init is not null && _containerId.Length == 0) return false;
         var restarts = container?.RestartPolicy ?? pod.Spec?.RestartPolicy ?? "Always";
         return restarts == "Never" || (end.ExitCode == 0 && (init is not null || restarts == "OnFailure"));
     }

@@ -66,13 +66,18 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
             if (isWanted) tail.Actor.Update(target!);
             else tail.Left.TrySetResult();
 
+            if (!tail.Running.IsCompleted) continue;
             // A finished tail is kept as long as its target exists, so that its log is not read again.
-            if (!tail.Running.IsCompleted || (isWanted && tail.Actor.HasEnded)) continue;
-            _tails.Remove(key);
+            if (!isWanted || !tail.Actor.HasEnded) _tails.Remove(key);
+            else if (tail.Actor.HasUnreadRun) _tails[key] = Start(tail.Actor, tail.Name, cancel);
         }
 
         foreach (var (key, target) in wanted)
-            if (!_tails.ContainsKey(key) && isOurs(target)) _tails[key] = Start(shared, target, cancel);
+        {
+            if (!_tails.ContainsKey(key) && isOurs(target))
+                _tails[key] = Start(new PodTail(shared, target, Look), target.Name, cancel);
+        }
+
         _keeper.NoteFollowed(_tails.Keys);
         _shown = [.. _tails.OrderBy(pair => pair.Value.Name, StringComparer.Ordinal).Select(pair => pair.Value.Actor)];
         context.Metrics.Containers.Set(_tails.Values.Count(tail => !tail.Actor.HasEnded));
@@ -81,14 +86,13 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         if (!Interlocked.Exchange(ref _faults, faults).SequenceEqual(faults)) changed();
     }
 
-    private Tail Start(PodContext shared, PodTarget target, CancellationToken cancel)
+    private Tail Start(PodTail actor, string name, CancellationToken cancel)
     {
-        var actor = new PodTail(shared, target, Look);
         var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var running = RunAsync(actor, left.Task, cancel);
         // Wake the loop only after the task has completed, or it would miss the tail's end until its next check.
         _ = running.ContinueWith(_ => Look(), TaskScheduler.Default);
-        return new Tail(actor, target.Name, left, running);
+        return new Tail(actor, name, left, running);
     }
 
     /// <param name="left">Completes when the container is no longer a target, or is no longer assigned to this Weir
