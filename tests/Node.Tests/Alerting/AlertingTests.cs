@@ -92,6 +92,25 @@ public sealed class AlertingTests : FaultTrial
         Assert.Empty(Faults);
     }
 
+    [Theory]
+    [InlineData("", "Payment declined for <email>, says @\u200bjane")]
+    [InlineData("mask_personal_data = false", "Payment declined for jane@example.com, says @\u200bjane")]
+    public async Task An_example_has_personal_data_only_on_request_and_never_a_mention(string argument, string expected)
+    {
+        await StartAsync($$"""
+            alerting {
+              rule_files = ["{{Repository.Root}}/deploy/loki/rules.yaml"]
+              {{argument}}
+              {{Receiver()}}
+            }
+            """);
+
+        await WriteAsync("Payment declined for jane@example.com, says @jane");
+        await UntilSentAsync(1);
+
+        Assert.Equal(expected, $"{_sink.Calls[0].Json["alerts"]![0]!["annotations"]!["example"]}");
+    }
+
     [Fact]
     public async Task Log_text_stays_text_and_fits_each_service()
     {
@@ -106,7 +125,7 @@ public sealed class AlertingTests : FaultTrial
 
         var calls = _sink.Calls.ToDictionary(call => call.Url.AbsolutePath);
         var (slack, discord, ntfy) = (calls["/slack"].Json, calls["/discord"].Json, calls["/ntfy"]);
-        Assert.Matches("@\u200beveryone &lt;!channel&gt;.*X-Evil", $"{slack["text"]}");
+        Assert.Matches("@\u200beveryone &lt;\u200b!channel&gt;.*X-Evil", $"{slack["text"]}");
         Assert.False((bool)slack["mrkdwn"]!);
         Assert.Matches("^```\n[^`]{500,1990}```$", $"{discord["content"]}");
         Assert.Empty(discord["allowed_mentions"]!["parse"]!.AsArray());

@@ -162,8 +162,12 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             var copy = alert.Clone();
             copy.Key += alert.Variant;
             if (memory.HostsHaveSeveralTenants && HostCheckKind.IsFinding(copy)) copy.Example = "";
-            copy.Example = hidesExample ? "" : SecretMask.Apply(copy.Example);
+            copy.Example = hidesExample ? "" : Quote(receiver, SecretMask.Apply(copy.Example));
             if (hidesExample && copy.IsEvent) ErrorEvents.HideTitle(copy);
+            // Users write the summaries of their rules. Those of Weir can quote a line, a platform or an endpoint.
+            var hasOwnSummary = copy.IsEvent || copy.Tenant.Length == 0;
+            if (hasOwnSummary && copy.Annotations.TryGetValue("summary", out var summary))
+                copy.Annotations["summary"] = Quote(receiver, summary);
             if (update.IsFiring && ReferenceEquals(alert, update.Head))
             {
                 copy.ResolvedAt = 0;
@@ -173,6 +177,9 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             update.Shown.Add(copy);
         }
     }
+
+    private static string Quote(AlertReceiver receiver, string text) =>
+        MessageText.BreakMentions(receiver.GetsPersonalData ? text : PersonalDataMask.Apply(text));
 
     /// <summary>Lists the new errors that the receiver has not got yet. Each is a message of its own, and is due at
     /// once.</summary>

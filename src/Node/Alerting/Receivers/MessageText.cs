@@ -9,10 +9,13 @@ internal static partial class MessageText
 {
     public const int LinkLengthMax = 800;
 
-    /// <summary>Joins the title and the body. Mentions such as @everyone are broken with a zero-width space, because
-    /// compatible servers can ignore the options that disable them.</summary>
+    /// <summary>Joins the title and the body.</summary>
     public static string Create(INotification message, int bytesMax) =>
-        Fit(Mention().Replace($"{message.Title}\n{message.Body}", "@\u200b"), bytesMax);
+        Fit(BreakMentions($"{message.Title}\n{message.Body}"), bytesMax);
+
+    /// <summary>Puts a zero-width space into each mention, such as <c>@name</c>. Telegram has no option that disables
+    /// mentions, and servers that imitate Slack or Discord can ignore theirs.</summary>
+    public static string BreakMentions(string text) => MentionStart().Replace(text, "$0\u200b");
 
     /// <summary>Cuts a text to a number of UTF-8 bytes, at a character boundary.</summary>
     public static string Fit(string text, int bytesMax)
@@ -25,6 +28,10 @@ internal static partial class MessageText
     public static string FormatTime(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(milliseconds)
         .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    [GeneratedRegex("@(?=everyone|here|channel|all)", RegexOptions.IgnoreCase)]
-    private static partial Regex Mention();
+    /// <summary>Google Chat and Feishu use tags. A host's name for an endpoint, <c>@endpoint-HASH</c>, stays intact,
+    /// because remedies have it in their commands.</summary>
+    [GeneratedRegex(
+        @"(?<![a-z0-9])@(?![\s\u200b]|\z|endpoint-[0-9a-f]{12})|@(?=(?:everyone|here|channel|all)\b)"
+        + "|<(?=users/|at[ >]|!(?:everyone|here|channel|subteam))", RegexOptions.IgnoreCase)]
+    private static partial Regex MentionStart();
 }

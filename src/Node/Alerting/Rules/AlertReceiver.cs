@@ -45,6 +45,9 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType 
     /// <summary>Whether the receiver gets the findings about Kubernetes workloads.</summary>
     public bool TakesWorkloads { get; set; }
 
+    /// <summary>Whether quoted text keeps e-mail addresses and other personal data.</summary>
+    public bool GetsPersonalData { get; set; }
+
     public TimeSpan GroupInterval => options.GroupInterval ?? TimeSpan.FromMinutes(5);
 
     /// <summary>The pause after a message: Slack and Telegram allow one a second. ntfy allows a burst of 60, and the

@@ -145,6 +145,7 @@ internal sealed class AlertSettings
         {
             receiver.TakesFindings = HostChecks is not null;
             receiver.TakesWorkloads = SendsWorkloads;
+            receiver.GetsPersonalData = !Options.MasksPersonalData;
             Receivers.Add(receiver);
         }
     }

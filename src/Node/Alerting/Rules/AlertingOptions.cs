@@ -49,6 +49,11 @@ public sealed record AlertingOptions : IValidated
     [Argument("example_lines")]
     public bool ExampleLines { get; init; } = true;
 
+    /// <summary>Whether notifications have placeholders for the e-mail addresses, card numbers, password hashes and
+    /// tokens in quoted text.</summary>
+    [Argument("mask_personal_data")]
+    public bool MasksPersonalData { get; init; } = true;
+
     /// <summary>The address of the web UI, for links in messages. The API accepts requests from its origin.
     /// </summary>
     [Argument("external_url")]

@@ -21,8 +21,8 @@ internal sealed class TemplateWebhook(BodyTemplate template) : IReceiverType
         var data = WebhookReceiver.Write(receiver, message);
         var text = MessageText.Create(message, TextBytesMax - MessageText.LinkLengthMax - 1);
         data["ID"] = first.IsEvent ? first.Key : AlertRule.Hash(first.Name, first.Tenant);
-        data["title"] = message.Title;
-        data["summary"] = message.Summary;
+        data["title"] = MessageText.BreakMentions(message.Title);
+        data["summary"] = MessageText.BreakMentions(message.Summary);
         data["text"] = $"{text}\n{message.Link}".TrimEnd();
         data["lines"] = new JsonArray([.. text.Split('\n').Skip(1).Where(line => line.Length > 0)
             .Select(line => (JsonNode?)line)]);
