@@ -94,7 +94,7 @@ public sealed class LineComponentArgumentTests
 
     [Fact]
     public void Warnings_name_a_percentage_that_hides_less_than_it_seems_to() => Assert.Equal(
-        "redact_percent: values above 100 mean 80",
+        "redact_percent: values above 100 are ignored",
         Configured.Finding("loki.secretfilter \"test\" {\n forward_to = []\n redact_percent = 200\n}").Message);
 
     private Task RelabelAsync(string body, params string[] hosts)

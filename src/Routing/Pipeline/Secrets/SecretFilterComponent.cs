@@ -9,8 +9,6 @@ namespace Weir.Routing.Pipeline.Secrets;
 [Component("loki.secretfilter", Exports = typeof(SecretFilterExports), Stability = Stability.PublicPreview)]
 public sealed record SecretFilterOptions : IValidated
 {
-    private const int PercentDefault = 80;
-
     /// <summary>Receivers of the lines.</summary>
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
@@ -26,10 +24,10 @@ public sealed record SecretFilterOptions : IValidated
     [Argument("redact_with")]
     public string RedactWith { get; init; } = "";
 
-    /// <summary>Percentage of a secret that is removed from its end when <c>redact_with</c> is empty; 0 means 80. With
-    /// 100, the secret becomes <c>REDACTED</c>.</summary>
+    /// <summary>Percentage of a secret that is removed from its end when <c>redact_with</c> is empty. With 100,
+    /// the secret becomes <c>REDACTED</c>. With 0, the first fifth stays, but at most four characters.</summary>
     [Argument("redact_percent")]
-    public uint RedactPercent { get; init; } = PercentDefault;
+    public uint RedactPercent { get; init; }
 
     /// <summary>Name of a label. Its value becomes the <c>origin</c> label of the metric
     /// <c>loki_secretfilter_secrets_redacted_by_category_total</c>.</summary>
@@ -55,15 +53,14 @@ public sealed record SecretFilterOptions : IValidated
     [Argument("label_timed_out")]
     public bool LabelTimedOut { get; init; }
 
-    internal SecretPlaceholder Placeholder =>
-        new(RedactWith, RedactPercent is >= 1 and <= 100 ? (int)RedactPercent : PercentDefault);
+    internal SecretPlaceholder Placeholder => new(RedactWith, RedactPercent <= 100 ? (int)RedactPercent : 0);
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
         if (Rate is not (>= 0 and <= 1)) problems.Add("rate", "must be between 0 and 1");
         if (RedactPercent > 100)
-            problems.Warn("redact_percent", $"values above 100 mean {PercentDefault}", "use 100 to redact all");
+            problems.Warn("redact_percent", "values above 100 are ignored", "use 100 to redact all");
     }
 }
 

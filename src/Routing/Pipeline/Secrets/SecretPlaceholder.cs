@@ -7,11 +7,18 @@ namespace Weir.Routing.Pipeline.Secrets;
 /// <param name="template">A text that may contain <c>$SECRET_NAME</c> and <c>$SECRET_HASH</c>. If it is empty,
 /// <paramref name="percent"/> decides how much of the secret's beginning is kept.</param>
 /// <param name="percent">The percentage of the secret that is removed, from 1 to 100. With 100, the text is
-/// <c>REDACTED</c>.</param>
+/// <c>REDACTED</c>. 0 selects the default.</param>
 internal sealed class SecretPlaceholder(string template, int percent)
 {
     private const string Name = "$SECRET_NAME";
     private const string Hash = "$SECRET_HASH";
+
+    /// <summary>Alloy's default.</summary>
+    private const int PercentDefault = 80;
+
+    /// <summary>The most that the default keeps: enough for a prefix such as <c>ghp_</c>, which names the kind of the
+    /// secret.</summary>
+    private const int KeptBytesMax = 4;
 
     public byte[] For(string rule, ReadOnlySpan<byte> secret)
     {
@@ -24,7 +31,9 @@ internal sealed class SecretPlaceholder(string template, int percent)
 
     private ReadOnlySpan<byte> Beginning(ReadOnlySpan<byte> secret)
     {
-        var length = (int)Math.Round(secret.Length * (100 - percent) / 100.0, MidpointRounding.ToEven);
+        var removed = percent == 0 ? PercentDefault : percent;
+        var length = (int)Math.Round(secret.Length * (100 - removed) / 100.0, MidpointRounding.ToEven);
+        if (percent == 0) length = Math.Min(length, KeptBytesMax);
         // Do not split a UTF-8 character.
         while (length > 0 && length < secret.Length && (secret[length] & 0xc0) == 0x80) length--;
         return secret[..length];

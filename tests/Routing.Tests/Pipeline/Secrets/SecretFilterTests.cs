@@ -47,6 +47,8 @@ public sealed class SecretFilterTests
     [Theory]
     [InlineData(80u, "tok_0123456789", "tok_01...")]
     [InlineData(0u, "tok_0123456789", "tok_01...")]
+    [InlineData(80u, "tok_0123456789012345678901234567890123456789", "tok_01234567...")]
+    [InlineData(200u, "tok_0123456789012345678901234567890123456789", "tok_0123...")]
     [InlineData(100u, "tok_0123456789 x", "tok_REDACTED x")]
     [InlineData(50u, "tok_012", "tok_01...")]
     [InlineData(1u, "tok_a", "tok_a...")]
@@ -54,6 +56,10 @@ public sealed class SecretFilterTests
     [InlineData(80u, "no secret", "no secret")]
     public async Task A_part_of_a_secret_stays(uint percent, string line, string expected) =>
         Assert.Equal([expected], await FilterAsync(new SecretFilterOptions { RedactPercent = percent }, line));
+
+    [Fact]
+    public async Task By_default_at_most_four_characters_stay() => Assert.Equal(
+        ["tok_0123..."], await FilterAsync(new SecretFilterOptions(), "tok_0123456789012345678901234567890123456789"));
 
     [Fact]
     public async Task A_template_takes_the_place_of_every_secret()
