@@ -92,14 +92,15 @@ import_runtime
 add_build "$binary" "$work/files/made/weir"
 [ "$example" != fleet ] || add_build "${WEIR_WRITER_BINARY:-$ordinary}" "$work/files/made/weir-writer"
 build_image local/sdk
-if [ "$example" = standalone ]; then
-  sed -i "s|/var/run/docker.sock|$socket|" "$copy/deploy/compose/standalone/init.sh"
-  rm -f "$copy/deploy/compose/standalone/.env"
-else
+sed -i "s|/var/run/docker.sock|$socket|" "$copy"/deploy/compose/{standalone/init.sh,settings.sh}
+rm -f "$copy/deploy/compose/$example/.env"
+if [ "$example" != standalone ]; then
   build_loki
   cp "$(command -v prometheus)" "$work/files/server"
   build_image "$(find_image prom/prometheus)" 'RUN install -d -o 65534 /prometheus' 'USER 65534' 'ENTRYPOINT ["/server"]'
-  build_image "$(find_image grafana/grafana)" 'CMD ["sleep", "3600"]'
+  printf '#!/bin/sh\nexec sleep 3600\n' > "$work/files/run.sh"
+  chmod 755 "$work/files/run.sh"
+  build_image "$(find_image grafana/grafana)"
 fi
 
 # On a busy machine, the kernel would give all containers together the CPU time of one process.

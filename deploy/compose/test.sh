@@ -78,7 +78,7 @@ fi
 
 DOCKER_GROUP=$(stat -c %g "$socket")
 export DOCKER_GROUP
-[ "$example" != standalone ] || ./init.sh > /dev/null
+./init.sh > /dev/null
 compose up --build -d
 docker run -d --name "$talker" --network "${COMPOSE_PROJECT_NAME}_default" "$box" sleep 3600 > /dev/null
 say 1 100
@@ -113,6 +113,8 @@ if [ "$example" = standalone ]; then
 fi
 
 await has_samples
+[ "$(docker compose exec -T grafana cat /proc/1/environ | tr '\0' '\n' | sed -n 's/^GF_SECURITY_ADMIN_PASSWORD=//p')" \
+  = "$(sed -n 's/^GRAFANA_PASSWORD=//p' .env)" ] || fail "Grafana did not get the password of .env"
 rulers=(prometheus:9090)
 if [ -n "$pull${WEIR_LOKI:-}" ]; then
   rulers+=(loki:3100/prometheus)

@@ -1,4 +1,4 @@
-# Keeps the traces that services send over OTLP (tempo:4317 or :4318) for as long as its container exists.
+# Keeps the traces that services send over OTLP (tempo:4317 or :4318).
 server:
   http_listen_port: 3200
 distributor:
@@ -13,6 +13,6 @@ storage:
   trace:
     backend: local
     local:
-      path: /tmp/tempo/blocks
+      path: /var/tempo/blocks
     wal:
-      path: /tmp/tempo/wal
+      path: /var/tempo/wal

@@ -1,6 +1,5 @@
 # A fleet on one machine: two writers, two hosts, Loki, Prometheus, Grafana. It makes its own keys and tokens.
-#   echo "DOCKER_GROUP=$(stat -c %g /var/run/docker.sock)" > .env
-#   docker compose up --build
+#   ./init.sh && docker compose up --build
 # Grafana: http://127.0.0.1:3000. The whole fleet, asked of one writer, and the token for its page at http://127.0.0.1:12345:
 #   docker compose exec writer-1 /usr/lib/weir/weir status --token-file /tokens/operator-token
 #   docker compose exec writer-1 cat /tokens/operator-token
@@ -74,7 +73,7 @@ services:
     hostname: agent-1
     environment: {WEIR_CLUSTER_MANAGED: "${MANAGED:-false}", WEIR_CLUSTER_ATTRIBUTE: role=containers}
     # Who may read the socket: its group has another id on each host.
-    group_add: ["${DOCKER_GROUP:?see the first lines of compose.yaml}"]
+    group_add: ["${DOCKER_GROUP:?run ./init.sh first}"]
     volumes:
       - ./agent-containers.alloy:/etc/weir/config.alloy:ro
       - host-tokens:/tokens:ro
@@ -121,8 +120,12 @@ services:
     image: grafana/grafana:12.3.0
     ports: ["127.0.0.1:3000:3000"]
     environment:
-      GF_AUTH_ANONYMOUS_ENABLED: "true"
-      GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
+      GRAFANA_PASSWORD: "${GRAFANA_PASSWORD:-}"
+    # Until ./init.sh has made a password, admin has a random one instead of Grafana's default.
+    entrypoint:
+      - sh
+      - -c
+      - GF_SECURITY_ADMIN_PASSWORD=$${GRAFANA_PASSWORD:-$$(cat /proc/sys/kernel/random/uuid)} exec /run.sh
     volumes:
       - ../../grafana/datasources.yaml:/etc/grafana/provisioning/datasources/weir.yaml:ro
       - ../../grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/weir.yaml:ro
@@ -134,7 +137,7 @@ services:
     image: grafana/tempo:2.9.0
     profiles: [traces]
     command: ["-config.file=/etc/tempo/tempo.yaml"]
-    volumes: ["../../tempo/tempo.yaml:/etc/tempo/tempo.yaml:ro"]
+    volumes: ["../../tempo/tempo.yaml:/etc/tempo/tempo.yaml:ro", "tempo:/var/tempo"]
     restart: unless-stopped
 
 volumes:
@@ -146,3 +149,4 @@ volumes:
   agent-2:
   loki:
   prometheus:
+  tempo:

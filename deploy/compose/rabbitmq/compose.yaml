@@ -1,10 +1,6 @@
 # A fleet over RabbitMQ on one machine: three brokers, two writers, two agents, Loki, Prometheus, Grafana. ../fleet needs no broker.
 # A stack that was started in ../fleet by Weir 0.1.0 goes on with its volumes: move .env and token here, and add `-p fleet` to each command.
-#   echo "WEIR_BROKER_PASSWORD=$(openssl rand -hex 16)" > .env
-#   echo "WEIR_ERLANG_COOKIE=$(openssl rand -hex 16)" >> .env
-#   echo "DOCKER_GROUP=$(stat -c %g /var/run/docker.sock)" >> .env
-#   openssl rand -hex 32 > token && chmod 644 token
-#   docker compose up --build
+#   ./init.sh && docker compose up --build
 # Grafana: http://127.0.0.1:3000; the whole cluster, asked of one writer:
 #   docker compose exec writer-1 /usr/lib/weir/weir status --token-file /etc/weir/token
 # On further hosts run the agent service alone; brokers that are reached over a network belong behind TLS (amqps://).
@@ -29,11 +25,11 @@ x-broker: &broker
 
 x-broker-environment: &broker-environment
   RABBITMQ_DEFAULT_USER: weir
-  RABBITMQ_DEFAULT_PASS: ${WEIR_BROKER_PASSWORD:?see the first lines of compose.yaml}
-  RABBITMQ_ERLANG_COOKIE: ${WEIR_ERLANG_COOKIE:?see the first lines of compose.yaml}
+  RABBITMQ_DEFAULT_PASS: ${WEIR_BROKER_PASSWORD:?run ./init.sh first}
+  RABBITMQ_ERLANG_COOKIE: ${WEIR_ERLANG_COOKIE:?run ./init.sh first}
 
 x-weir-environment: &weir-environment
-  WEIR_CLUSTER_PASSWORD: ${WEIR_BROKER_PASSWORD:?see the first lines of compose.yaml}
+  WEIR_CLUSTER_PASSWORD: ${WEIR_BROKER_PASSWORD:?run ./init.sh first}
 
 services:
   broker-1:
@@ -85,7 +81,7 @@ services:
     hostname: agent-1
     environment: *weir-environment
     # Who may read the socket: its group has another id on each host.
-    group_add: ["${DOCKER_GROUP:?see the first lines of compose.yaml}"]
+    group_add: ["${DOCKER_GROUP:?run ./init.sh first}"]
     volumes:
       - ./agent-containers.alloy:/etc/weir/config.alloy:ro
       - ./token:/etc/weir/token:ro
@@ -132,8 +128,12 @@ services:
     image: grafana/grafana:12.3.0
     ports: ["127.0.0.1:3000:3000"]
     environment:
-      GF_AUTH_ANONYMOUS_ENABLED: "true"
-      GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
+      GRAFANA_PASSWORD: "${GRAFANA_PASSWORD:-}"
+    # Until ./init.sh has made a password, admin has a random one instead of Grafana's default.
+    entrypoint:
+      - sh
+      - -c
+      - GF_SECURITY_ADMIN_PASSWORD=$${GRAFANA_PASSWORD:-$$(cat /proc/sys/kernel/random/uuid)} exec /run.sh
     volumes:
       - ../../grafana/datasources.yaml:/etc/grafana/provisioning/datasources/weir.yaml:ro
       - ../../grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/weir.yaml:ro
@@ -145,7 +145,7 @@ services:
     image: grafana/tempo:2.9.0
     profiles: [traces]
     command: ["-config.file=/etc/tempo/tempo.yaml"]
-    volumes: ["../../tempo/tempo.yaml:/etc/tempo/tempo.yaml:ro"]
+    volumes: ["../../tempo/tempo.yaml:/etc/tempo/tempo.yaml:ro", "tempo:/var/tempo"]
     restart: unless-stopped
 
 volumes:
@@ -158,3 +158,4 @@ volumes:
   agent-2:
   loki:
   prometheus:
+  tempo:

@@ -1,10 +1,7 @@
 # One host: Weir collects every container's log and the host's metrics, Loki and Prometheus keep them, Grafana shows them.
-#   echo "DOCKER_GROUP=$(stat -c %g /var/run/docker.sock)" > .env
-#   docker compose up --build
+#   ./init.sh && docker compose up --build
 # Logs, errors and alerts: http://127.0.0.1:12345/. Dashboards: http://127.0.0.1:3000, in the folder Weir.
-# Grafana shows dashboards without a login. For Explore, sign in as admin; the first password is admin.
-# Weir's web UI asks for a token. It generates one at each start: docker compose exec weir sh -c 'grep -h . /dev/shm/weir-*.token'
-# For a permanent one: echo "WEIR_TOKEN=$(openssl rand -hex 32)" >> .env (docs/reference/api.md).
+# init.sh prints Weir's token and Grafana's password, which it keeps in .env.
 services:
   weir:
     build: ../../..
@@ -12,7 +9,7 @@ services:
     # The label instance of its metrics.
     hostname: weir
     # Who may read the socket: its group has another id on each host.
-    group_add: ["${DOCKER_GROUP:?see the first lines of compose.yaml}"]
+    group_add: ["${DOCKER_GROUP:?run ./init.sh first}"]
     read_only: true
     tmpfs: [/tmp]
     # Beyond loopback all but probes needs the token.
@@ -64,8 +61,12 @@ services:
     image: grafana/grafana:12.3.0
     ports: ["127.0.0.1:3000:3000"]
     environment:
-      GF_AUTH_ANONYMOUS_ENABLED: "true"
-      GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
+      GRAFANA_PASSWORD: "${GRAFANA_PASSWORD:-}"
+    # Until ./init.sh has made a password, admin has a random one instead of Grafana's default.
+    entrypoint:
+      - sh
+      - -c
+      - GF_SECURITY_ADMIN_PASSWORD=$${GRAFANA_PASSWORD:-$$(cat /proc/sys/kernel/random/uuid)} exec /run.sh
     volumes:
       - ../../grafana/datasources.yaml:/etc/grafana/provisioning/datasources/weir.yaml:ro
       - ../../grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/weir.yaml:ro
@@ -77,10 +78,11 @@ services:
     image: grafana/tempo:2.9.0
     profiles: [traces]
     command: ["-config.file=/etc/tempo/tempo.yaml"]
-    volumes: ["../../tempo/tempo.yaml:/etc/tempo/tempo.yaml:ro"]
+    volumes: ["../../tempo/tempo.yaml:/etc/tempo/tempo.yaml:ro", "tempo:/var/tempo"]
     restart: unless-stopped
 
 volumes:
   weir:
   loki:
   prometheus:
+  tempo:

@@ -1,6 +1,6 @@
 # Three tenants on two hosts and two writers. Two Lokis and a Prometheus are behind nginx, which checks each tenant's
-# password. The passwords are public examples. The guide is docs/tenants.md.
-#   docker compose up --build -d
+# password. The guide is docs/tenants.md.
+#   ./init.sh && docker compose up --build -d
 #   docker compose exec writer-1 /usr/lib/weir/weir tenants --token-file /tokens/operator-token
 x-node: &node
   read_only: true

@@ -10,7 +10,6 @@ namespace Weir.Cluster.Tests.Writers;
 /// <c>WEIR_LOKI</c> names a Loki binary; without it, Weir's embedded store stands in.</summary>
 internal sealed class TenantExample : IAsyncDisposable
 {
-    private static readonly string Source = Path.Combine(Repository.Root, "deploy/compose/tenants");
     private static readonly string[] NginxBuffers = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
 
     private readonly HttpClient _http = new();
@@ -29,8 +28,15 @@ internal sealed class TenantExample : IAsyncDisposable
     /// <summary>The gateway's log, split into status, method, user, tenant and path.</summary>
     public string[][] Requests => [.. File.ReadLines($"{Folder}/access.log").Select(line => line.Split(' '))];
 
+    /// <summary>The generated passwords, by tenant.</summary>
+    public Dictionary<string, string> Passwords { get; } = [];
+
+    /// <summary>A copy of the example, in which <c>init.sh</c> has run.</summary>
+    private string Source => $"{Folder}/compose/tenants";
+
     public async Task StartAsync()
     {
+        await InitializeAsync();
         foreach (var region in new[] { "eu", "us" }) _lokis[region] = await StartLokiAsync(region);
         _started.Add(Prometheus = await PrometheusServer.StartAsync());
         var gateway = await StartGatewayAsync();
@@ -98,6 +104,16 @@ internal sealed class TenantExample : IAsyncDisposable
 
         _http.Dispose();
         Directory.Delete(Folder, recursive: true);
+    }
+
+    private async Task InitializeAsync()
+    {
+        const string Script = "cp -r \"$0/deploy/compose\" \"$1\" && \"$1/compose/tenants/init.sh\"";
+        using var shell = Process.Start("sh", ["-c", Script, Repository.Root, Folder]);
+        await shell.WaitForExitAsync();
+        Assert.Equal(0, shell.ExitCode);
+        foreach (var file in Directory.GetFiles($"{Source}/writer/passwords"))
+            Passwords[Path.GetFileName(file)] = await File.ReadAllTextAsync(file);
     }
 
     private static string PickAddress() => $"127.0.0.1:{LoopbackPort.Pick()}";

@@ -45,13 +45,13 @@ public sealed class TenantExampleTests(ITestOutputHelper output)
             .Where(file => new FileInfo(file).Length > 0).Select(File.ReadAllText);
         Assert.DoesNotContain(
             stored.Concat(example.Hosts.Concat(example.Writers).Select(node => node.Log)),
-            text => text.Contains("-secret"));
+            text => example.Passwords.Values.Append("-secret").Any(text.Contains));
         output.WriteLine($"{_written.Count} lines, {example.Requests.Length} requests");
     }
 
     private async Task RotatePasswordAsync(TenantExample example)
     {
-        example.Edit("htpasswd", text => text.Replace("shop-secret", "new-secret"));
+        example.Edit("htpasswd", text => text.Replace(example.Passwords["shop"], "new-secret"));
         Write(example, Teams);
         await AwaitTenantsAsync(example, "^shop .* eu +misconfigured .*status 401");
         await AwaitDeliveredAsync(example, ["payroll", "search"]);
@@ -109,7 +109,7 @@ public sealed class TenantExampleTests(ITestOutputHelper output)
     {
         var table = await Eventually.SeeAsync(
             row, () => AskAsync(example, "tenants"), text => Regex.IsMatch(text, row, RegexOptions.Multiline));
-        Assert.DoesNotContain("-secret", table);
+        Assert.All(example.Passwords.Values.Append("-secret"), password => Assert.DoesNotContain(password, table));
         output.WriteLine(table);
     }
 

@@ -11,7 +11,7 @@ public sealed partial class ComposeTests
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "deploy");
 
-    // Made by the operator, as the first lines of the file say.
+    // Made by init.sh.
     private static readonly string[] Made = ["./token"];
 
     public static TheoryData<string> Configurations => [.. Files("*.alloy")];
