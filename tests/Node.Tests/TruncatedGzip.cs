@@ -11,6 +11,7 @@ internal static class TruncatedGzip
     {
         using var packed = new MemoryStream();
         using (var gzip = new GZipStream(packed, CompressionMode.Compress)) gzip.Write(Encoding.UTF8.GetBytes(text));
+        context.Response.StatusCode = StatusCodes.Status200OK;
         context.Response.Headers.ContentEncoding = "gzip";
         await context.Response.Body.WriteAsync(packed.ToArray().AsMemory(..^1));
     }

@@ -28,7 +28,7 @@ public sealed class PersonalDataTests
     [InlineData("GET /invite/§/accept", "x7_Kq-9ZrT2_bW-4nYc8LmD0", "<token>")]
     [InlineData("GET /confirm/§", "3f2504e0-4f89-41d3-9a0c-0305e82c3301", "<token>")]
     [InlineData("/reset/MQ/c3k2xm-§/", "5f1d3a9be07c44d2a1b6c8e9f0a7d3b2", "<token>")]
-    [InlineData("invalid reset_password_code_§", "Zk3Lm9Qw7Rt2Yx8Vb5", "<token>")]
+    [InlineData("invalid reset_password_confirmation_request_§", "Zk3Lm9Qw7Rt2Yx8Vb5", "<token>")]
     public void Only_the_personal_data_is_replaced(string text, string value, string placeholder) =>
         Assert.Equal(text.Replace("§", placeholder), PersonalDataMask.Apply(text.Replace("§", value)));
 
