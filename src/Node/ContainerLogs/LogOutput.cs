@@ -86,20 +86,21 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
     public async Task ReleaseOverdueAsync(CancellationToken cancel)
     {
         var line = Lines.CopyUnfinished(out var timestamp);
-        if (line.Length > 0 && NoteUnfinished(timestamp, line) >= CriStage.IdleTimeMax) await FlushAsync(cancel);
+        if (line.Length > 0 && NoteUnfinished(timestamp, line) >= PartialLineStage.IdleTimeMax)
+            await FlushAsync(cancel);
         await _inlet.ReleaseAsync(ending: false, cancel);
     }
 
     /// <summary>Delivers a last line that has no newline, if the rest of it is no longer expected: the container has
-    /// stopped, the line has not grown for <see cref="CriStage.IdleTimeMax"/>, or the log no longer has it. The line is
-    /// not delivered if the log already has more of it. Call it between connections to a kubelet.</summary>
+    /// stopped, the line has not grown for <see cref="PartialLineStage.IdleTimeMax"/>, or the log no longer has it. The
+    /// line is not delivered if the log already has more of it. Call it between connections to a kubelet.</summary>
     /// <param name="isStoppedAsync">Returns whether the container is stopped.</param>
     /// <returns>Whether a line was delivered.</returns>
     public async Task<bool> TryFlushAsync(
         LogProbe probe, Func<CancellationToken, Task<bool>> isStoppedAsync, CancellationToken cancel)
     {
         if (Lines.CopyUnfinished(out var timestamp) is not { Length: > 0 } line) return false;
-        var isFinal = NoteUnfinished(timestamp, line) >= CriStage.IdleTimeMax || await isStoppedAsync(cancel);
+        var isFinal = NoteUnfinished(timestamp, line) >= PartialLineStage.IdleTimeMax || await isStoppedAsync(cancel);
         var state = await probe.FindUnfinishedAsync(timestamp, line, cancel);
         if (state == UnfinishedState.Continued || (state == UnfinishedState.Unchanged && !isFinal)) return false;
         await FlushAsync(cancel);
