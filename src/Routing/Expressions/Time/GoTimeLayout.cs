@@ -45,6 +45,9 @@ public sealed class GoTimeLayout
     /// <summary>Whether the layout has a time zone. If not, times are read in the layout's location.</summary>
     public bool HasZone { get; }
 
+    /// <summary>The zone in which times are read; null if that is UTC, or if they name their own.</summary>
+    internal TimeZoneInfo? ImpliedZone => HasZone ? null : _location;
+
     /// <param name="layout">A name or a layout of the reference time, Mon Jan 2 15:04:05 MST 2006.</param>
     /// <param name="location">An IANA name, or <c>Local</c> for the zone of the host; empty is UTC. Applies to layouts,
     /// not to names, as in Promtail.</param>

@@ -59,8 +59,10 @@ internal sealed class OttlTimeFormat
 
     /// <param name="location">The zone for a time without one: a <see cref="TimeZoneInfo"/>, <see cref="Local"/> or "".
     /// The empty string means local time, or UTC if the format ends in <c>Z</c>.</param>
+    /// <param name="evidence">Decides a local time that occurs twice. If it is null, only the clock does.</param>
     /// <returns>A time, or a fault.</returns>
-    public object Parse(string text, TimeProvider clock, object? location, OttlLocale? locale)
+    public object Parse(
+        string text, TimeProvider clock, object? location, OttlLocale? locale, TimeEvidence? evidence = null)
     {
         var reader = new GoTimeReader(Encoding.UTF8.GetBytes(locale?.ToEnglish(text, _parts) ?? text))
         {
@@ -85,7 +87,12 @@ internal sealed class OttlTimeFormat
 
         var start = fields.Offset == GoTimeFields.Unsaid
             ? new OttlTime(fields.Nanosecond, zone) : new OttlTime(fields.Nanosecond, Offset: fields.Offset);
-        return start.Add((Int128)fields.SecondsIn(year, zone, abbreviations) * UnixNanoseconds.PerSecond);
+        var parsed = start.Add((Int128)fields.SecondsIn(year, zone, abbreviations) * UnixNanoseconds.PerSecond);
+        var namesZone = fields.Offset != GoTimeFields.Unsaid || fields.Zone != 0;
+        if (namesZone || parsed is not OttlTime time) return parsed;
+
+        evidence ??= new TimeEvidence(UnixNanoseconds.Of(clock.GetUtcNow()), IsBacklog: false, Previous: null);
+        return time with { UnixNanoseconds = RepeatedTimes.Resolve(zone, time.UnixNanoseconds, evidence.Value) };
     }
 
     /// <summary>Resolves a zone abbreviation. If the location does not use it, it may be the name of a zone itself,

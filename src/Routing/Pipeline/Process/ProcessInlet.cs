@@ -22,6 +22,7 @@ public sealed class ProcessInlet(
     private const int ReleasedLinesFirst = 16;
 
     private readonly SilenceClock _silence = new();
+    private readonly ActivityMeter _activity = new();
     private CompiledPipeline? _compiled;
     private PipelineInstance? _instance;
 
@@ -55,9 +56,10 @@ public sealed class ProcessInlet(
             sampler.Offer(batch);
             var elapsed = GetElapsed();
             _silence.NoteBatch(elapsed, batch.Count);
+            _activity.NoteBatch(batch, elapsed);
             var instance = await UpdateInstanceAsync(batch.Checkpoint, cancel);
             if (_stored is null && batch.Checkpoint?.HeldLines is HeldLines lines) Attach(lines, instance);
-            var delay = instance.Run(batch, GetUnixTime(), elapsed, _silence.Now, ending: false);
+            var delay = instance.Run(batch, GetUnixTime(), elapsed, _silence.Now, ending: false, _activity.Current);
             if (instance.HoldsLines) SetHolding(isHolding: true);
             instance.NoteDropped(batch);
 
@@ -80,6 +82,7 @@ public sealed class ProcessInlet(
     public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {
         ending |= Holding is { IsClosed: true };
+        _activity.NoteCall(GetElapsed());
         try
         {
             if (_instance is { HoldsLines: true })
@@ -115,7 +118,9 @@ public sealed class ProcessInlet(
     private void EndCall()
     {
         var isHolding = _instance is { HoldsLines: true };
-        if (isHolding) _silence.NoteReturn(GetElapsed());
+        var elapsed = GetElapsed();
+        if (isHolding) _silence.NoteReturn(elapsed);
+        _activity.NoteReturn(elapsed);
         SetHolding(isHolding);
     }
 
@@ -212,7 +217,7 @@ public sealed class ProcessInlet(
         var sent = false;
         try
         {
-            var delay = instance.Run(batch, GetUnixTime(), GetElapsed(), _silence.Now, ending);
+            var delay = instance.Run(batch, GetUnixTime(), GetElapsed(), _silence.Now, ending, _activity.Current);
             if (_stored?.Lines is { } lines)
             {
                 var hasChanged = StoreHeldLines();

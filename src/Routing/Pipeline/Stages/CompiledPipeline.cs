@@ -102,11 +102,13 @@ public sealed class PipelineInstance
 
     /// <param name="silence">The clock by which held lines time out, in nanoseconds: see
     /// <see cref="StageBatch.Silence"/>.</param>
-    internal TimeSpan Run(LogBatch lines, long now, long elapsed, long silence, bool ending)
+    internal TimeSpan Run(
+        LogBatch lines, long now, long elapsed, long silence, bool ending, SourceActivity activity = default)
     {
         if (_stages.Count == 0 && _prepended is null) return TimeSpan.Zero;
         _batch.Begin(lines, now, elapsed, ending);
         _batch.Silence = silence;
+        _batch.Activity = activity;
         if (_prepended is { } prepended) EmitFirst(prepended);
         _stages.Apply(_batch);
         var delay = _batch.Delay;

@@ -51,6 +51,8 @@ public sealed partial class StageBatch(SlotTable slots)
     /// stream.</summary>
     internal long Silence { get; set; }
 
+    internal SourceActivity Activity { get; set; }
+
     internal ReadPause Pause { get; } = new();
 
     /// <summary>How long the batch must wait before it goes on, for stages that limit a rate.</summary>

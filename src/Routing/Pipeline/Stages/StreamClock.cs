@@ -35,6 +35,16 @@ internal sealed class StreamClock
     /// <summary>Whether the time of some entry has been parsed before.</summary>
     public bool IsSet => _added > 0;
 
+    /// <summary>The timestamp of the previous entry; null if there is none.</summary>
+    public long? Last => IsSet ? _assigned[_current] : null;
+
+    /// <summary>The source's <see cref="SourceActivity.Waited"/> at the previous entry.</summary>
+    public long Waited { get; set; }
+
+    /// <summary>By how much the stream's last parsed time was ahead of the time of reading; negative for a stream that
+    /// is late. It is 0 if that line was part of a backlog, whose age says nothing about the stream's clock.</summary>
+    public long Lead { get; set; }
+
     /// <param name="isDistinct">Whether a repeated time is made distinct. If false, the entry keeps its time.</param>
     public long Assign(long time, bool isDistinct)
     {
@@ -70,6 +80,14 @@ internal sealed class StreamClock
     {
         _entries++;
         return ++_assigned[_current];
+    }
+
+    /// <summary>Advances the clock to a later time that was not parsed, and returns it.</summary>
+    public long AssignLater(long time)
+    {
+        Add(time);
+        _entries++;
+        return _assigned[_current] = time;
     }
 
     private int Find(long time)

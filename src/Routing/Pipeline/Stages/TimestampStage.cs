@@ -10,7 +10,8 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <summary>What to do with an entry whose time cannot be read.</summary>
 public enum TimestampFailureAction
 {
-    /// <summary>The entry gets a timestamp one nanosecond after the previous entry of its stream.</summary>
+    /// <summary>The entry gets a timestamp one nanosecond after the previous entry of its stream. After a silence of
+    /// the stream, the timestamp moves on with that silence.</summary>
     Fudge,
 
     /// <summary>The entry keeps the time at which it was read.</summary>
@@ -117,35 +118,53 @@ internal sealed class TimestampStage(TimestampPlan plan) : Stage
     /// the last minutes.</summary>
     private const long FudgedAgeMax = 120 * UnixNanoseconds.PerSecond;
 
+    /// <summary>A line without a time that follows within this time belongs to the previous line.</summary>
+    private const long SilenceMin = 5 * UnixNanoseconds.PerSecond;
+
     private readonly LabelSetCache<StreamClock> _clocks = new(StreamsMax);
+    private readonly bool _remembers = plan.FudgesFailures || plan.FudgesDuplicates
+        || Array.Exists(plan.Layouts, layout => layout.ImpliedZone is not null);
+
     private Rfc3339Reader _times;
+    private long? _plainHour; // an hour in which no local time occurs twice, to save lookups in the zone
 
     public override Stage Instantiate() => new TimestampStage(plan);
 
     public override void Apply(StageBatch batch)
     {
-        var remembers = plan.FudgesFailures || plan.FudgesDuplicates;
-        var (absent, unreadable) = (0, 0);
+        var absent = 0;
+        var unreadable = 0;
         var fudgedAge = 0L;
-        foreach (var entry in batch.Live)
+        var live = batch.Live;
+        for (var i = 0; i < live.Length; i++)
         {
-            var isAbsent = !batch.TryInput(entry, plan.Slot, out var input);
+            var isAbsent = !batch.TryInput(live[i], plan.Slot, out var input);
             var time = 0L;
-            var isTime = !isAbsent && TryParse(batch.Text(input), batch.Now, out time);
+            var isTime = !isAbsent && TryParse(batch, live[i], input, out time);
             if (isAbsent) absent++;
             else if (!isTime) unreadable++;
 
-            ref var target = ref batch.Lines[entry];
-            if (!remembers)
+            ref var target = ref batch.Lines[live[i]];
+            if (!_remembers)
             {
                 if (isTime) target.Timestamp = time;
+                continue;
             }
-            else if (isTime) target.Timestamp = ClockOf(target.Labels).Assign(time, plan.FudgesDuplicates);
-            else if (plan.FudgesFailures && ClockOf(target.Labels) is { IsSet: true } clock)
+
+            var clock = ClockOf(target.Labels);
+            if (isTime)
             {
-                target.Timestamp = clock.AssignNext();
+                clock.Lead = batch.Activity.IsBacklog ? 0 : time - target.Timestamp;
+                target.Timestamp = clock.Assign(time, plan.FudgesDuplicates);
+            }
+            else if (plan.FudgesFailures && clock.IsSet)
+            {
+                var isAfterSilence = batch.Activity.Waited - clock.Waited > SilenceMin;
+                target.Timestamp = isAfterSilence ? FudgeAfterSilence(batch, live[i..], clock) : clock.AssignNext();
                 if (clock.CountFailure(batch.Now)) fudgedAge = Math.Max(fudgedAge, batch.Now - target.Timestamp);
             }
+
+            clock.Waited = batch.Activity.Waited;
         }
 
         if (fudgedAge > FudgedAgeMax) plan.ReportStale(TimeSpan.FromSeconds(fudgedAge / UnixNanoseconds.PerSecond));
@@ -153,13 +172,68 @@ internal sealed class TimestampStage(TimestampPlan plan) : Stage
         if (unreadable > 0) plan.Unreadable.Add(unreadable);
     }
 
-    private bool TryParse(ReadOnlySpan<byte> text, long now, out long time)
+    /// <summary>Dates an entry without a time by the stream's own clock, which has run on during the silence.</summary>
+    /// <param name="rest">The entry, and the entries of the batch after it.</param>
+    private long FudgeAfterSilence(StageBatch batch, ReadOnlySpan<int> rest, StreamClock clock)
     {
+        var last = clock.Last.GetValueOrDefault();
+        var time = batch.Lines[rest[0]].Timestamp + clock.Lead;
+        // A source that was delayed elsewhere looks silent too. The stream's next time shows whether it was, and must
+        // not be overtaken: Loki rejects lines that are far behind the newest of their stream.
+        if (FindNextTime(batch, rest) is long next)
+        {
+            if (next <= last + SilenceMin) return clock.AssignNext();
+            time = Math.Min(time, next - UnixNanoseconds.PerMillisecond);
+        }
+
+        return time > last ? clock.AssignLater(time) : clock.AssignNext();
+    }
+
+    /// <returns>The first readable time in the stream of the first entry; null if there is none.</returns>
+    private long? FindNextTime(StageBatch batch, ReadOnlySpan<int> entries)
+    {
+        var stream = batch.Lines[entries[0]].Labels;
+        foreach (var entry in entries[1..])
+        {
+            if (!stream.Equals(batch.Lines[entry].Labels)) continue;
+            if (batch.TryInput(entry, plan.Slot, out var input) && TryParse(batch, entry, input, out var time))
+                return time;
+        }
+
+        return null;
+    }
+
+    private bool TryParse(StageBatch batch, int entry, ExtractedValue input, out long time)
+    {
+        var text = batch.Text(input);
         if (plan.IsRfc3339 && _times.TryParse(text, out time)) return true;
         foreach (var layout in plan.Layouts)
-            if (layout.TryParse(text, now, out time)) return true;
+        {
+            if (!layout.TryParse(text, batch.Now, out time)) continue;
+            if (layout.ImpliedZone is TimeZoneInfo zone) time = ResolveLocalTime(batch, entry, zone, time);
+            return true;
+        }
+
         time = 0;
         return false;
+    }
+
+    private long ResolveLocalTime(StageBatch batch, int entry, TimeZoneInfo zone, long time)
+    {
+        var hour = time / RepeatedTimes.Hour;
+        if (hour == _plainHour) return time;
+        if (!RepeatedTimes.IsNearChange(zone, time))
+        {
+            _plainHour = hour;
+            return time;
+        }
+
+        // Container engines and the journal record when they got a line, which is exact even in a backlog.
+        ref var line = ref batch.Lines[entry];
+        var isRecorded = line.Timestamp < batch.Now - RepeatedTimes.NearMax;
+        var readAt = isRecorded ? line.Timestamp : batch.Now;
+        var isBacklog = batch.Activity.IsBacklog && !isRecorded;
+        return RepeatedTimes.Resolve(zone, time, new TimeEvidence(readAt, isBacklog, ClockOf(line.Labels).Last));
     }
 
     private StreamClock ClockOf(LabelSet labels) => _clocks.Find(labels) ?? _clocks.Add(labels, new StreamClock());

@@ -87,6 +87,19 @@ public sealed class OperatorTests
     }
 
     [Fact]
+    public async Task Local_times_that_occur_twice_keep_the_order_of_their_file()
+    {
+        await using var rig = new FileLogRig();
+        rig.Write("a.log", "27.10.2024 01:59\n27.10.2024 02:50\n27.10.2024 02:10\n");
+
+        await rig.StartAsync(Plain + "operators = [" + Time
+            + "layout_type = 'gotime', layout = '02.01.2006 15:04', location = 'Europe/Berlin' }]");
+
+        await rig.UntilAsync(3);
+        Assert.Equal(["23:59:00", "00:50:00", "01:10:00"], rig.Described.Select(record => record.Split(' ')[^1]));
+    }
+
+    [Fact]
     public async Task A_value_that_is_too_deep_for_OTLP_goes_as_JSON()
     {
         await using var rig = new FileLogRig();

@@ -1,4 +1,5 @@
 using Weir.Protocol.Otlp;
+using Weir.Routing.Expressions.Time;
 
 namespace Weir.Node.Sources.FileLog.Operators;
 
@@ -14,6 +15,9 @@ internal sealed class FileRecord
 
     /// <summary>When its line was read, nanoseconds since the Unix epoch.</summary>
     public long Observed { get; init; }
+
+    /// <summary>Decides a local time that occurs twice.</summary>
+    public TimeEvidence Evidence { get; init; }
 
     /// <summary>The event's time in nanoseconds since the Unix epoch, or 0 if unknown.</summary>
     public long Time { get; set; }

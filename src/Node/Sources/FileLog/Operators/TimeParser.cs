@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Time;
 using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Node.Sources.FileLog.Operators;
@@ -26,8 +27,8 @@ internal static class TimeParser
         {
             if (!from.TryGet(record, out var value)) return from.Missing;
             // Treat a time before 1970 as a mismatch, because OTLP cannot represent it.
-            if (value is not (string or long or double) || parse(OttlText.Of(value)) is not (>= 0 and { } parsed))
-                return mismatch;
+            if (value is not (string or long or double)) return mismatch;
+            if (parse(OttlText.Of(value), record.Evidence) is not (>= 0 and { } parsed)) return mismatch;
             record.Time = parsed;
             return null;
         };
@@ -42,10 +43,11 @@ internal static class TimeParser
             $"location \"{name}\" is unknown", "write an IANA name such as \"Europe/Berlin\", or install tzdata");
     }
 
-    private static Func<string, long?> CreateText(OttlTimeFormat format, object location, TimeProvider time) =>
-        text => format.Parse(text, time, location, locale: null) is OttlTime parsed ? parsed.UnixNanoseconds : null;
+    private static Func<string, TimeEvidence, long?> CreateText(
+        OttlTimeFormat format, object location, TimeProvider time) => (text, evidence) =>
+        format.Parse(text, time, location, locale: null, evidence) is OttlTime parsed ? parsed.UnixNanoseconds : null;
 
-    private static Func<string, long?> CreateEpoch(OperatorSettings settings)
+    private static Func<string, TimeEvidence, long?> CreateEpoch(OperatorSettings settings)
     {
         var unit = settings.GetWord("layout", "s", "ms", "us", "ns", "s.ms", "s.us", "s.ns") switch
         {
@@ -54,7 +56,8 @@ internal static class TimeParser
             "ns" => 1,
             _ => UnixNanoseconds.PerSecond,
         };
-        return text => decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var n)
+        return (text, _) =>
+            decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var n)
             && n < long.MaxValue / unit ? (long)(n * unit) : null;
     }
 }

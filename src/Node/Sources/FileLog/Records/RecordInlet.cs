@@ -53,11 +53,13 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
     private Checkpoint? _heldBack; // the last batch's checkpoint, while lines are held
     private long _firstHeldAt;
     private long _lastHeldAt;
+    private bool _isBacklog;
 
     public bool HoldsLines => _held is not null || _next.HoldsLines;
 
     public async ValueTask SendAsync(LogBatch batch, CancellationToken cancel)
     {
+        _isBacklog = batch.Checkpoint?.HasOldLines == true;
         var before = _held;
         TelemetryBatch? records = null;
         int dropped;
@@ -132,7 +134,7 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
         {
             _file ??= new RecordOrigin(
                 lines[0].Labels.TryGet(PathLabel, out var path) ? path : "", _setting.Plan.Attributes);
-            var maker = new RecordMaker(_setting.Plan, _file, writer, owner.Events);
+            var maker = new RecordMaker(_setting.Plan, _file, writer, owner.Events) { IsBacklog = _isBacklog };
             _joiner.Join(lines, count, maker);
             dropped = maker.Dropped;
         }

@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Node.Sources.FileLog.Operators;
+using Weir.Routing.Expressions.Time;
 using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Node.Sources.FileLog.Records;
@@ -17,6 +18,9 @@ internal sealed class RecordMaker(RecordPlan plan, RecordOrigin file, RecordWrit
         + "read /var/log/pods, or set add_metadata_from_filepath = false";
 
     public RecordPlan Plan => plan;
+
+    /// <summary>Whether the lines were already in the file when it was opened.</summary>
+    public bool IsBacklog { get; init; }
 
     /// <summary>Records that <c>on_error</c> has dropped.</summary>
     public int Dropped { get; private set; }
@@ -71,6 +75,7 @@ internal sealed class RecordMaker(RecordPlan plan, RecordOrigin file, RecordWrit
             Attributes = file.OfRecord.Copy(),
             Resource = resource.Copy(),
             Observed = line.Observed,
+            Evidence = new TimeEvidence(line.Observed, IsBacklog, file.LastTime),
             Time = line.Time,
         };
         if (!line.Stream.IsEmpty) record.Attributes["log.iostream"] = Encoding.UTF8.GetString(line.Stream);
@@ -79,6 +84,7 @@ internal sealed class RecordMaker(RecordPlan plan, RecordOrigin file, RecordWrit
             record.Attributes["attrs"] = more;
         for (var i = 0; i < steps.Count; i++)
             if (steps[i].Step(record) is { } cause && !Fail(steps[i].OnError, cause)) return;
+        if (record.Time != 0) file.LastTime = record.Time;
         writer.Add(record);
     }
 }

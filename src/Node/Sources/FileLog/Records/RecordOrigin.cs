@@ -71,6 +71,9 @@ internal sealed class RecordOrigin
 
     public string FilePath { get; }
 
+    /// <summary>The time of the file's last record that had one, in Unix nanoseconds.</summary>
+    public long? LastTime { get; set; }
+
     public AttributeSet OfRecord { get; }
 
     public AttributeSet OfResource { get; }
