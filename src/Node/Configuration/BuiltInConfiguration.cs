@@ -125,6 +125,8 @@ internal static class BuiltInConfiguration
         	labels        = { job = "docker", host = constants.hostname }
         	relabel_rules = loki.relabel.stream.rules
         	forward_to    = [loki.write.default.receiver]
+
+        	keep_empty_lines = true
         }
 
         loki.relabel "stream" {

@@ -90,7 +90,7 @@ internal abstract record LogContext(
     internal abstract OpenLogs Logs { get; }
 
     /// <inheritdoc cref="ContainerLines.KeepsEmptyLines"/>
-    internal Func<bool> KeepsEmptyLines { get; init; } = () => false;
+    internal Func<bool> KeepsEmptyLines { get; init; } = () => true;
 
     /// <summary>Spreads the checks of many containers over time.</summary>
     internal Random Random { get; init; } = Random.Shared;

@@ -9,6 +9,7 @@ public sealed class DockerMetrics
 {
     private const string Component = "component_id";
     private const string Relabel = "relabel";
+    private const string Empty = "empty";
 
     private readonly LedgerNotes _ledger;
     private readonly string _component;
@@ -29,7 +30,7 @@ public sealed class DockerMetrics
             "Total number of parsing errors while receiving Docker messages.", Component).With(component);
         var dropped = metrics.Counter("weir_source_docker_dropped_lines_total",
             "Lines dropped intentionally, by reason.", Component, "reason");
-        _empty = dropped.With(component, "empty");
+        _empty = dropped.With(component, Empty);
         _unwanted = dropped.With(component, Relabel);
         _split = metrics.Counter("weir_source_docker_split_lines_total",
             "Parts of lines longer than 256 KiB, each delivered as a separate line.", Component).With(component);
@@ -54,6 +55,7 @@ public sealed class DockerMetrics
         _entries.Add(counts.Entries);
         _unreadable.Add(counts.Unreadable);
         _empty.Add(counts.Empty);
+        _ledger.DroppedBySource(_component, Empty, counts.Empty);
         _unwanted.Add(counts.Unwanted);
         _ledger.DroppedBySource(_component, Relabel, counts.Unwanted);
         _split.Add(counts.Split);

@@ -19,6 +19,7 @@ public sealed class BuiltInConfigurationTests
 
         Assert.Equal(expected, message.Contains("container", StringComparison.Ordinal));
         Assert.Equal(expected, text.Contains("loki.source.docker", StringComparison.Ordinal));
+        Assert.Equal(expected, text.Contains("keep_empty_lines = true", StringComparison.Ordinal));
     }
 
     [Theory]

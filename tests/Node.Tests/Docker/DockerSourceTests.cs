@@ -1,5 +1,6 @@
 using Weir.Node.Docker;
 using Weir.Node.Tests.Configuration;
+using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Relabeling;
 using Weir.Support;
@@ -29,6 +30,22 @@ public sealed class DockerSourceTests
         Assert.All(trial.Receiver.Entries, entry =>
             Assert.Equal("""{container="wins", host="h1"}""", entry.Stream));
         Assert.Equal("""{container="wins", host="h1"}""", Assert.Single(trial.Tails).Stderr);
+    }
+
+    [Fact]
+    public async Task Skipped_empty_lines_are_in_the_ledger()
+    {
+        await using var trial = await SourceTrial.CreateAsync();
+        trial.Engine.Put("web");
+        trial.Engine.AnswerLog("web", Sends(staysOpen: true, Out(1, "a"), Out(2, ""), Err(3, ""), Out(4, "b")));
+
+        await trial.StartAsync(Target("web"));
+
+        Assert.Equal(["a", "b"], await trial.Receiver.LinesAsync(2));
+        var notes = new List<LedgerNote>();
+        trial.Host.Events.Ledger.TakeTo(notes);
+        var dropped = notes.Where(note => note.Outcome == LedgerOutcome.DroppedPrefix + "empty");
+        Assert.Equal(2, dropped.Sum(note => note.Lines));
     }
 
     [Fact]

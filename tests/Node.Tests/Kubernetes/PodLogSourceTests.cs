@@ -12,6 +12,18 @@ namespace Weir.Node.Tests.Kubernetes;
 public sealed class PodLogSourceTests : PodLogTrial
 {
     [Fact]
+    public async Task Empty_lines_are_sent()
+    {
+        _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
+        string[] lines = ["a", "", "b"];
+        foreach (var (index, line) in lines.Index()) _cluster.Write("web", Start.AddSeconds(index), line);
+
+        await StartAsync(Target("web"));
+
+        Assert.Equal(lines, await _receiver.LinesAsync(3));
+    }
+
+    [Fact]
     public async Task Each_line_comes_once_and_in_order_over_broken_connections_and_restarts()
     {
         Cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));

@@ -111,6 +111,7 @@ internal sealed class SyslogMetrics : ILossCounter
         _rawMalformed.Add(counts.Malformed);
         _rawTooLong.Add(counts.TooLong);
         _empty.Add(counts.Empty);
+        _ledger.DroppedBySource(Source, "empty", counts.Empty);
         _unwanted.Add(counts.Unwanted);
         _ledger.DroppedBySource(Source, Relabel, counts.Unwanted);
         _invalidBytes.Add(counts.InvalidBytes);
