@@ -81,6 +81,8 @@ public sealed partial class LokiRules(TimeProvider time)
         if (entries.Count == 0) return Answer(422, "error at least one valid stream is required for ingestion");
         if (ChecksTenant && CheckTenant(entries[0].Tenant) is { } unauthorized) return unauthorized;
         if (CheckSize(compressedBytes, bytes) is { } tooLarge) return tooLarge;
+        if (entries.Select(entry => ParseLabels(entry.Stream)).FirstOrDefault(text => text is not null) is { } syntax)
+            return Answer(400, $"couldn't parse labels: {syntax}");
         var valid = new List<ReceivedEntry>();
         var errors = new List<string>();
         ReceivedEntry? blocked = null;
@@ -157,6 +159,16 @@ public sealed partial class LokiRules(TimeProvider time)
         if (compressedBytes > compressed)
             return Answer(413, $"request body too large: {TooLarge} ({compressedBytes} vs {compressed})");
         return bytes > decompressed ? Answer(400, $"decompressed {TooLarge} ({bytes} vs {decompressed})") : null;
+    }
+
+    /// <returns>The error of Loki's parser; null if there is none.</returns>
+    private static string? ParseLabels(string stream)
+    {
+        var parsed = ParsedLabels().Match(stream).Length;
+        if (parsed == stream.Length) return null;
+        var position = $"1:{parsed + 1}: parse error";
+        return stream[parsed] == '=' ? $"1:{parsed + 2}: parse error: invalid UTF-8 rune"
+            : $"{position}: unexpected character inside braces: '{stream[parsed]}'";
     }
 
     private string? CheckLabels(string stream)
@@ -286,6 +298,9 @@ public sealed partial class LokiRules(TimeProvider time)
 
     [GeneratedRegex(@"(\w+)=""((?:[^""\\]|\\.)*)""")]
     private static partial Regex LabelPair();
+
+    [GeneratedRegex(@"^\{?([a-zA-Z_][a-zA-Z0-9_]*=""([^""\\\uFFFD]|\\.)*""(, ?)?)*(\}|[a-zA-Z_][a-zA-Z0-9_]*)?")]
+    private static partial Regex ParsedLabels();
 
     [GeneratedRegex(@"[^a-zA-Z0-9!_.*'()-]")]
     private static partial Regex UnsupportedInTenant();

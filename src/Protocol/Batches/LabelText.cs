@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Weir.Protocol.Batches;
 
@@ -99,6 +100,24 @@ public static class LabelText
         return !name.IsEmpty && !char.IsAsciiDigit(name[0]);
     }
 
+    /// <summary>Whether Loki can parse the labels of a pushed stream. It rejects a whole request for one stream with an
+    /// invalid name, or with a value that is not UTF-8 or contains U+FFFD.</summary>
+    /// <param name="text">Labels as <see cref="LabelSet.Stream"/> renders them.</param>
+    internal static bool IsParsableByLoki(ReadOnlySpan<byte> text)
+    {
+        // Go decodes invalid bytes as U+FFFD, and Loki's lexer takes every U+FFFD for such a byte.
+        if (!Ascii.IsValid(text) && (!Utf8.IsValid(text) || text.IndexOf("\uFFFD"u8) >= 0)) return false;
+
+        while (true)
+        {
+            text = text.TrimStart("{, "u8);
+            var nameLength = text.IndexOf("=\""u8);
+            if (nameLength < 0) return text.SequenceEqual("}"u8);
+            if (!IsName(text[..nameLength])) return false;
+            text = SkipValue(text[(nameLength + 2)..]);
+        }
+    }
+
     /// <summary>Parses the labels of a text, in the order in which they appear.</summary>
     /// <param name="labels">Cleared first. After an error, it has the labels that were parsed before the error.</param>
     /// <param name="fault">The error message with its byte offset, or "" on success.</param>
@@ -116,6 +135,18 @@ public static class LabelText
         fault = parser.Parse(labels);
         if (fault.Length > 0) fault = $"{fault} at byte {parser.Position}";
         return fault.Length == 0;
+    }
+
+    /// <returns>The text after a value's closing quote; empty if there is none.</returns>
+    private static ReadOnlySpan<byte> SkipValue(ReadOnlySpan<byte> text)
+    {
+        while (true)
+        {
+            var at = text.IndexOfAny((byte)'"', (byte)'\\');
+            if (at < 0) return [];
+            if (text[at] == '"') return text[(at + 1)..];
+            text = text[Math.Min(at + 2, text.Length)..];
+        }
     }
 
     private static void WriteEscape(int value, int digits, char kind, IBufferWriter<byte> text)

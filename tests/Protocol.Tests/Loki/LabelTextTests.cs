@@ -8,6 +8,22 @@ public sealed class LabelTextTests
 {
     private readonly List<Label> _labels = [];
 
+    [Theory]
+    [InlineData("app", "shop", true)]
+    [InlineData("_2", "", true)]
+    [InlineData("app", "é \\\", a.b=\"{}\\", true)]
+    [InlineData("app.name", "shop", false)]
+    [InlineData("2nd", "shop", false)]
+    [InlineData("größe", "shop", false)]
+    [InlineData("a=\"b\", c", "shop", false)]
+    [InlineData("app", "caf\uFFFD", false)]
+    public void Streams_that_Loki_cannot_parse_are_recognized(string name, string value, bool isParsable)
+    {
+        var labels = new LabelSets().Of([new Label("A", "first"), new Label(name, value), new Label("zone", "last")]);
+
+        Assert.Equal(isParsable, LabelText.IsParsableByLoki(labels.Stream));
+    }
+
     [Fact]
     public void Labels_are_written_as_Loki_writes_them()
     {

@@ -62,7 +62,7 @@ internal sealed class OpenSection
         if (_onlyStream is null)
         {
             _used += PushRequestWriter.WriteStreamHeader(_buffer.AsSpan(Buffered), labels.Stream, bytes);
-            _elements.Add(new StreamElement(StreamElement.Hash(labels.Stream), bytes));
+            _elements.Add(StreamElement.Create(labels.Stream, bytes));
         }
 
         Add(groups.WriteEntries(group, batch, _buffer.AsSpan(Buffered)));
@@ -161,7 +161,7 @@ internal sealed class OpenSection
         var header = _buffer.AsSpan(isCompressed ? buffered : 0, length);
         PushRequestWriter.WriteStreamHeader(header, _onlyStream.Stream, _used);
         if (isCompressed) _pieces.Prepend(header, encoders);
-        _elements.Add(new StreamElement(StreamElement.Hash(_onlyStream.Stream), _used));
+        _elements.Add(StreamElement.Create(_onlyStream.Stream, _used));
         _used += length;
         _onlyStream = null;
     }

@@ -7,7 +7,7 @@ namespace Weir.Routing.Delivery.Lanes;
 /// thread-safe.</summary>
 internal sealed class SpilledStreams
 {
-    /// <summary>The most elements that are remembered, which is 64 KiB. Further fragments are decoded.</summary>
+    /// <summary>The most elements that are remembered, which is 96 KiB. Further fragments are decoded.</summary>
     private const int ElementsMax = 8192;
 
     /// <summary>The memory costs of remembering one fragment and one section, in units of one stream element.</summary>

@@ -1,3 +1,4 @@
+using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
 
@@ -9,6 +10,12 @@ namespace Weir.Routing.Foundation.Ports;
 /// limits.</param>
 internal readonly record struct StreamElement(int Stream, int Bytes)
 {
+    /// <summary>Whether Loki cannot parse the labels, and rejects any request with this element as a whole.</summary>
+    public bool IsUnparsable { get; private init; }
+
+    public static StreamElement Create(ReadOnlySpan<byte> labels, int bytes) =>
+        new(Hash(labels), bytes) { IsUnparsable = !LabelText.IsParsableByLoki(labels) };
+
     public static int Hash(ReadOnlySpan<byte> labels) => (int)Crc32C.Of(labels);
 
     /// <summary>Lists the elements of an uncompressed request, without reading their entries.</summary>
@@ -16,7 +23,7 @@ internal readonly record struct StreamElement(int Stream, int Bytes)
     {
         var elements = new List<StreamElement>();
         for (var streams = new PushRequestStreams(request); streams.Read();)
-            elements.Add(new StreamElement(Hash(streams.Labels), streams.Whole.Length - streams.Labels.Length));
+            elements.Add(Create(streams.Labels, streams.Whole.Length - streams.Labels.Length));
         return [.. elements];
     }
 }

@@ -29,6 +29,9 @@ public sealed partial class LokiContractTests(RealLoki loki) : IClassFixture<Rea
         Invalid("label-count", "b1", "a1 a2", "", [.. Labelled(", b=\"1\", c=\"1\", z=\"1\""), "b1"]),
         Invalid("label-name", "b1", "a1 a2", "", [.. Labelled($", {new string('z', 21)}=\"1\""), "b1"]),
         Invalid("label-value", "b1", "a1 a2", "", [.. Labelled($", z=\"{new string('v', 31)}\""), "b1"]),
+        // Labels that Loki cannot parse make it reject the whole request.
+        new("label-syntax", 400, Verdict.Invalid, [.. Labelled(", b.c=\"1\""), "b1"]),
+        new("label-rune", 400, Verdict.Invalid, [.. Labelled(", b=\"\uFFFD\""), "b1"]),
         Invalid("behind", "a1 a3", refused: "a2", confirmed: "a3", Behind, "a3") with
         {
             Before = ["a1"], IsWhole = false,
@@ -275,7 +278,8 @@ public sealed partial class LokiContractTests(RealLoki loki) : IClassFixture<Rea
     private static partial Regex GroupEnd();
 
     [GeneratedRegex(@"(?<=too old: \S+ oldest acceptable timestamp is: )[\dTZ:-]+|(?<=than max \()\d+"
-        + "|(?<=blocked for user ).*(?= until)|(?<=invalid name .)_+|label name is empty|.* in empty name")]
+        + "|(?<=blocked for user ).*(?= until)|(?<=invalid name .)_+|label name is empty|.* in empty name"
+        + @"|(?<=parse labels: 1:)\d+")]
     private static partial Regex Variable();
 
     private PushAnswer Imitate(LokiCase one, List<string> stored)

@@ -14,8 +14,8 @@ internal static class AnswerText
     // that they have decoded.
     private static readonly string[] DataWords =
     [
-        "for stream", "stream '{", "error parsing labels", "out of order", "out of bounds", "too old sample",
-        "duplicate sample", "err-mimir-",
+        "for stream", "stream '{", "error parsing labels", "couldn't parse labels", "out of order", "out of bounds",
+        "too old sample", "duplicate sample", "err-mimir-",
     ];
 
     // Phrases of size limit errors: from gRPC inside Loki or Mimir, Loki's max_decompressed_size, and Mimir itself.

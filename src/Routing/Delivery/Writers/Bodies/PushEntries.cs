@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Prometheus;
@@ -28,6 +29,9 @@ internal readonly record struct PushEntry(string Stream, long Timestamp, Fragmen
     /// <summary>Whether a metadata name has no Latin letter or digit, so that Loki would normalize it to only
     /// underscores.</summary>
     public bool HasBlankName { get; init; }
+
+    /// <summary>Whether Loki cannot parse the labels of the entry's stream.</summary>
+    public bool IsUnparsable { get; init; }
 }
 
 /// <summary>The structured metadata of an entry, as Loki measures it.</summary>
@@ -163,17 +167,22 @@ internal sealed class PushEntries
     private void AddLines(ReadOnlySpan<byte> request, Fragment fragment)
     {
         var stream = "";
+        var isUnparsable = false;
         var origins = new OriginReader(fragment);
         var reader = new PushRequestReader(request);
         for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
         {
-            if (token == PushToken.Stream) stream = Encoding.UTF8.GetString(reader.Labels);
+            if (token == PushToken.Stream)
+            {
+                stream = Encoding.UTF8.GetString(reader.Labels);
+                isUnparsable = !LabelText.IsParsableByLoki(reader.Labels);
+            }
             else
             {
                 _entries.Add(new PushEntry(stream, reader.Timestamp, origins.ReadNext(), origins.Place)
                 {
                     LineBytes = reader.Line.Length, HasBlankName = HasBlankName(reader.Metadata),
-                    Metadata = Measure(reader.Metadata),
+                    Metadata = Measure(reader.Metadata), IsUnparsable = isUnparsable,
                 });
             }
         }

@@ -4,6 +4,8 @@ using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Searching;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
@@ -50,6 +52,9 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
             case Verdict.Stuck:
                 await Poison.RunAsync(part, settled, cancel);
                 return;
+            case Verdict.Invalid when Array.Exists(part, place => Entries[place].IsUnparsable):
+                await RefuseUnparsableAsync(part, settled, cancel);
+                return;
             case Verdict.Invalid
                 when RefusalText.FindBehind(settled.Detail, Entries, part, late.IsOneElement) is { } behind:
                 await FindBehindAsync(behind, settled, cancel);
@@ -83,6 +88,18 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
                 Entries.Refuse(part, settled);
                 return;
         }
+    }
+
+    /// <summary>Rejects the streams whose labels Loki cannot parse. A request has other streams beside them only if it
+    /// was joined after server errors.</summary>
+    private async ValueTask RefuseUnparsableAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        var (unparsable, others) = Entries.Separate(part, entry => entry.IsUnparsable);
+        // Loki's response names no stream, so add one for the operator.
+        var detail = $"{settled.Detail.TrimEnd()}, in {Entries[unparsable[0]].Stream}";
+        Entries.Refuse(unparsable, settled with { Detail = FaultText.Cut(detail, PushAnswer.DetailMax) });
+        // The others are in doubt: Loki stores none of them, but loki.source.api does.
+        await SendAsync([others], isInDoubt: true, cancel);
     }
 
     private async ValueTask FindBehindAsync(BehindEntries behind, Settlement settled, CancellationToken cancel)

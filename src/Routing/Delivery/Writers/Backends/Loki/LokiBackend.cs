@@ -94,7 +94,7 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
     public void NoteAccepted(PushBody body, in Settlement settled) => LastAccepted.Keep(body);
 
     public bool ExpectsRejection(PushPart part) =>
-        part.Request is ComposedRequest { Own: null } && Memory.StreamLimit is not null;
+        part.Request is ComposedRequest { Own: null, IsUnparsable: false } && Memory.StreamLimit is not null;
 
     public async ValueTask<Conclusion?> SendApartAsync(PushPart part, CancellationToken cancel)
     {

@@ -18,6 +18,9 @@ internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<Pu
     /// shared request.</summary>
     public PushedStream? Own { get; init; }
 
+    /// <summary>Whether the request has only streams whose labels Loki cannot parse.</summary>
+    public bool IsUnparsable { get; init; }
+
     /// <summary>The bytes of <see cref="Own"/> that this request carries.</summary>
     public int OwnBytes { get; init; }
 

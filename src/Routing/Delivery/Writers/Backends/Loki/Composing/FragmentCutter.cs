@@ -80,7 +80,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
             var end = next;
             var bytes = 0;
             while (end < runs.Count && runs[end].Labels.Span.SequenceEqual(labels)) bytes += runs[end++].Bytes;
-            elements.Add(new StreamElement(StreamElement.Hash(labels), bytes));
+            elements.Add(StreamElement.Create(labels, bytes));
             length += PushRequestWriter.WriteStreamHeader(request.AsSpan(length), labels, bytes);
             while (next < end) length += runs[next++].Write(request.AsSpan(length));
         }

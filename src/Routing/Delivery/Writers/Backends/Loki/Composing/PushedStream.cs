@@ -24,6 +24,9 @@ internal sealed class PushedStream(int hash)
     /// push.</summary>
     public double Disorder { get; private set; }
 
+    /// <summary>Whether Loki cannot parse the stream's labels.</summary>
+    public bool IsUnparsable { get; set; }
+
     /// <summary>Whether Loki may have to create the stream, which it rejects at the tenant's stream limit.</summary>
     public bool IsNew { get; set; }
 

@@ -79,12 +79,28 @@ internal sealed class RequestComposer
     private List<ComposedRequest> Compose()
     {
         CountStreams();
+        if (_streams.Exists(stream => stream.IsUnparsable)) return ComposeWithUnparsable();
+
         _knowledge.Assess(_streams);
         if (_rules.NeedsProof) PrepareProof(UnixNanoseconds.Of(_rules.Now));
         var own = _rules.NeedsProof ? ChooseOwn() : [];
         var shared = own.Count == 0 ? _streams : [.. _streams.Except(own)];
         var requests = shared.Count == 0 ? [] : ComposeShared(shared, own);
         if (own.Count > 0) AddOwnRequests(requests, own);
+        return requests;
+    }
+
+    /// <summary>Keeps streams whose labels Loki cannot parse apart from all others, because Loki stores nothing of a
+    /// request that has one. They are still sent, since other receivers accept such labels.</summary>
+    private List<ComposedRequest> ComposeWithUnparsable()
+    {
+        var valid = Select(stream => !stream.IsUnparsable);
+        var requests = valid.Count == 0 ? [] : new RequestComposer(valid, _rules, _cutter).Compose();
+
+        var unparsable = Select(stream => stream.IsUnparsable);
+        var fragmentsMax = ExceedBatch(unparsable) ? 1 : int.MaxValue;
+        foreach (var fragments in unparsable.Chunk(fragmentsMax))
+            requests.Add(new ComposedRequest([.. fragments], []) { IsUnparsable = true });
         return requests;
     }
 
@@ -112,6 +128,7 @@ internal sealed class RequestComposer
                 var stream = GetStream(element.Stream);
                 stream.Bytes += element.Bytes;
                 stream.Elements++;
+                stream.IsUnparsable |= element.IsUnparsable;
                 _lastElement = element;
             }
         }
