@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Support;
@@ -274,6 +275,15 @@ public sealed class MemorySpool : ISpool
         _ledger.Enter(fragment);
         Journal.Add(Copy(fragment));
         _fragments[_lastId] = (Journal[^1], [.. fragment.Endpoints], Time.GetUtcNow());
+        if (!fragment.IsSurplus) return;
+
+        _fragments.Remove(fragment.Id);
+        foreach (var letter in SurplusLetters.Create(fragment))
+        {
+            _ledger.Settle(fragment, SurplusLetters.CreateAcknowledgement(fragment, letter));
+            var stored = letter with { Body = letter.Body.ToArray(), At = Time.GetUtcNow() };
+            _letters.Add(new StoredDeadLetter(++_lastLetter, stored));
+        }
     }
 
     private static Fragment Copy(Fragment fragment) =>

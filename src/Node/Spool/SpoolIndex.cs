@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -79,7 +80,7 @@ internal sealed class SpoolIndex
         {
             _ledger.Begin(now);
             foreach (var note in transaction.Notes) _ledger.Add(note);
-            foreach (var fragment in transaction.Fragments) _rows.Add(fragment, change);
+            foreach (var fragment in transaction.Fragments) Add(fragment, change);
             foreach (var source in transaction.Forgotten)
                 _deletePosition.Bind(1, source.Component).Bind(2, source.Key).Run();
             foreach (var position in transaction.Positions) Set(position);
@@ -216,6 +217,16 @@ internal sealed class SpoolIndex
         _ledger.RecentLosses.Add("", reason, count);
         _ledger.RecentLosses.Write(now);
         _ledger.RecentUnverified.Write(now);
+    }
+
+    private void Add(Fragment fragment, SpoolChange change)
+    {
+        _rows.Add(fragment, change);
+        foreach (var letter in SurplusLetters.Create(fragment))
+        {
+            _rows.Acknowledge(SurplusLetters.CreateAcknowledgement(fragment, letter), change);
+            _letters.Add(letter, change);
+        }
     }
 
     private void Set(SourcePosition position) =>

@@ -311,6 +311,12 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     private void AddStored(Fragment fragment, bool isInDoubt)
     {
+        if (fragment.IsSurplus)
+        {
+            _context.Committer.AnnounceDeadLetters(SurplusLetters.Create(fragment));
+            return;
+        }
+
         SideLanes.NoteStored(fragment);
         _lanes.Add(fragment, isInDoubt);
     }

@@ -58,7 +58,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     public void NoteDeadLetter(DeadLetter letter)
     {
         if (letter.StatusCode is not (400 or 413 or 422)
-            && letter.Reason is not (DropReason.LineTooLong or DropReason.TenantRefused or DropReason.TenantTooLong))
+            && letter.Reason is not (DropReason.LineTooLong or DropReason.TenantRefused or DropReason.TenantTooLong
+                or DropReason.TooManyTenants))
             return;
         var fault = RolloutFaults.DeadLetters.Create(letter.Lane.Destination)
             .With("detail", FaultText.Cut(letter.Detail, DetailLengthMax).Split('\n')[0]);

@@ -215,7 +215,6 @@ public sealed class TenantChangeTests
     }
 
     [Fact]
-    [Provokes("rejected.too_many_tenants")]
     public async Task A_tenant_over_the_maximum_is_not_sent_as_another_and_a_listed_one_is_always_admitted()
     {
         await using var rig = await TenantRig.StartAsync();
@@ -234,8 +233,7 @@ public sealed class TenantChangeTests
 
         rig.Write("b", "c");
         await rig.AwaitSentAsync(2);
-        await rig.Graph.UntilAsync("the overflow", () => rig.Lanes.Any(
-            lane => lane.Lane.Tenant == TenantChoice.Overflow && lane.Fault?.Code == "rejected.too_many_tenants"));
+        await rig.Graph.MetricsAsync("loki_write_dropped_entries_total=1");
 
         Assert.Equal(["POST a url:user", "POST c url:user"], rig.Requests);
     }

@@ -75,7 +75,8 @@ public sealed class DeliveryFaultTests : DeliveryTrial
     [Theory]
     [InlineData(Shop + "other_tenants = \"skip\"", "tenant_id = \"a\"", "", "lane.unrouted")]
     [InlineData("tenants_file = \"none.yaml\"", "", "", "destination.tenants_file_unusable", "lane.tenant_unusable")]
-    [InlineData("", "max_tenants = 1", Fields + "stage.tenant { source = \"word\" }", "destination.too_many_tenants")]
+    [InlineData("", "max_tenants = 1", Fields + "stage.tenant { source = \"word\" }", "destination.too_many_tenants",
+        "rejected.dead_letters")]
     [InlineData("", "cardinality_guard { max_values_per_label = 2 }",
         Fields + "stage.labels { values = { word = \"\" } }", "destination.high_cardinality")]
     [Provokes("lane.unrouted", "destination.tenants_file_unusable", "destination.too_many_tenants")]

@@ -29,12 +29,9 @@ internal sealed class ReplayDestination(IComponentHost host, WriteOptions option
     {
         foreach (ref var entry in batch.Entries)
         {
-            var (labels, tenant) = FinalLabels.Of(entry.Labels, _external, _choice, host.Labels);
-            if (labels.Count == 0)
-            {
-                host.Events.Ledger.Dropped(batch, host.Id, "", "no labels", lines: 1, entry.LineLength);
-                continue;
-            }
+            var final = FinalLabels.Of(entry.Labels, _external, _choice, host.Labels);
+            var labels = final.GetStream(((IBatch)batch).Source, host.Labels);
+            var tenant = final.Tenant;
             var traced = StageTrace.EntryOf(batch, entry);
             var level = LineLevels.Of(LineLevels.OfStream(labels), batch.Metadata(entry), batch.Line(entry));
             output.Add(new ReplayedLine(

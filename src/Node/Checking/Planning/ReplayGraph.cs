@@ -86,7 +86,9 @@ internal sealed class ReplayGraph : IAsyncDisposable
                 if (!inlets.TryGetValue((line.Input, source.Id), out var inlet))
                     inlets[(line.Input, source.Id)] = inlet = Open(source);
                 if (inlet.HoldsLines) held.Add(index);
-                await inlet.SendAsync(CreateBatch(line.Line, labels, index), cancel);
+                var batch = CreateBatch(line.Line, labels, index);
+                batch.Losses = new ReplayedSource(source.Id);
+                await inlet.SendAsync(batch, cancel);
                 if (inlet.HoldsLines) aligned.Add(inlet);
                 if (line.Input.StartsMidRecord && !aligned.Contains(inlet)) partial.Add(index);
             }
@@ -226,5 +228,14 @@ internal sealed class ReplayGraph : IAsyncDisposable
         public void Export(object exports) => host.Export(exports);
 
         public void Report(HealthState state, string message) => host.Report(state, message);
+    }
+
+    /// <summary>Names the source of a replayed batch, which has no checkpoint.</summary>
+    private sealed record ReplayedSource(string Source) : ILossCounter
+    {
+        public void GiveUp(int lines)
+        {
+            // Replayed lines are copies, so none can be lost.
+        }
     }
 }

@@ -50,7 +50,6 @@ internal static class EndpointPolicies
             Predecessors = entry.FormerNames,
             IsDefaultTenant = tenant => entry.DefaultTenant == HashTenant(entry.Name, tenant),
             HasEntry = tenant => listed.Contains(HashTenant(entry.Name, tenant)),
-            HasTenantEntries = listed.Count > 0 || others != TenantRule.Send,
             IsMovedHere = (endpoint, tenant) => moved.Contains((endpoint, HashTenant(endpoint, tenant))),
         };
     }

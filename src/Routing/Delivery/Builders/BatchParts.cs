@@ -11,13 +11,12 @@ internal sealed class BatchParts
     private readonly (int First, int Count, int Bytes)[] _parts;
     private readonly int[] _next; // for each entry, the index of the next entry in the same part
 
-    /// <param name="targetOf">The target of each entry; negative if the entry belongs to no part.</param>
+    /// <param name="targetOf">The target of each entry.</param>
     public BatchParts(LogBatch batch, ReadOnlySpan<int> targetOf, int targets)
     {
         (_batch, _parts, _next) = (batch, new (int, int, int)[targets], new int[batch.Count]);
         for (var i = batch.Count - 1; i >= 0; i--)
         {
-            if (targetOf[i] < 0) continue;
             ref var part = ref _parts[targetOf[i]];
             _next[i] = part.First;
             part = (i, part.Count + 1, part.Bytes + batch[i].LineLength + batch[i].MetadataLength);

@@ -38,6 +38,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     private readonly FragmentKey _key;
     private readonly string _source;
     private readonly string _endpoint;
+    private readonly bool _isSurplus;
     private readonly Destination _destination;
     private readonly DeliveryContext _context;
     private readonly OpenFragment _open = new();
@@ -56,6 +57,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     public BuilderBehavior(BuilderKey key, Destination destination, DeliveryContext context, Action onTimer)
     {
         (_key, _source, _endpoint) = key;
+        _isSurplus = key.IsSurplus;
         _destination = destination;
         _context = context;
         _tick = ReadTick.For(context.Time);
@@ -271,6 +273,15 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         _sealedAt = _context.Time.GetTimestamp();
         _isAfterLarge = IsLarge;
         var pending = _open.Seal(_key, _source, Endpoints, _context.Encoders);
+        if (_isSurplus)
+        {
+            pending.Fragment.IsSurplus = true;
+            // Count them under one name, because a series for each surplus tenant would never be removed.
+            var facts = pending.Fragment.Facts;
+            _destination.Dropped(
+                TenantChoice.Overflow, DropReason.TooManyTenants, facts.Entries, facts.LineBytes, _endpoint);
+        }
+
         try
         {
             await _context.Committer.SubmitAsync(pending, cancel);

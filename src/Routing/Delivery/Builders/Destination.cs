@@ -87,10 +87,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         }
     }
 
-    public DestinationTenants Tenants { get; } = new()
-    {
-        HasRemoteEntries = () => context.Cluster?.GetRoutes(id).Any(route => route.HasTenantEntries) ?? false,
-    };
+    public DestinationTenants Tenants { get; } = new();
 
     /// <summary>Metrics that only exist for samples.</summary>
     public SampleMetrics SampleMetrics => _sampleMetrics ?? LazyInitializer.EnsureInitialized(
@@ -235,8 +232,17 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     public void KeepTenants(IEnumerable<string> withLane)
     {
         var used = withLane.ToHashSet(StringComparer.Ordinal);
-        lock (_gate) used.UnionWith(_builders.Keys.Select(key => key.Fragments.Tenant));
-        Tenants.Keep(used);
+        var surplus = new HashSet<string>(StringComparer.Ordinal);
+        lock (_gate)
+        {
+            foreach (var key in _builders.Keys)
+            {
+                if (key.IsSurplus) surplus.Add(key.Fragments.Tenant);
+                else used.Add(key.Fragments.Tenant);
+            }
+        }
+
+        Tenants.Keep(used, surplus);
     }
 
     /// <summary>Seals everything that was posted, and accepts nothing more.</summary>

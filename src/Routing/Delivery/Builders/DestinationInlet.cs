@@ -21,8 +21,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 {
     private const int RoutesMax = 10_000;
 
-    /// <summary>The name of the structured metadata that records an entry's original tenant, if that tenant was not
-    /// admitted.</summary>
+    /// <summary>The name of the structured metadata that records an entry's original tenant, if the entry is stored
+    /// under <see cref="TenantChoice.Overflow"/>.</summary>
     private const string RefusedTenantName = "tenant_id";
 
     private readonly LabelSetCache<StreamRoute> _routes = new(RoutesMax);
@@ -57,7 +57,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             }
 
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
-            var unlabelled = AssignStreams(batch);
+            AssignStreams(batch);
             await ChooseBuildersAsync(batch, cancel);
             AssignTargets(batch.Count);
             foreach (var target in _targets) await destination.AwaitRoomAsync(batch, target.Key.Fragments, cancel);
@@ -76,7 +76,6 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             }
             else if (_targets.Count == 1)
             {
-                if (unlabelled > 0) KeepTarget(batch, 0);
                 await PostAsync(batch, _targets[0], cancel);
             }
             else
@@ -108,16 +107,13 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
     /// <summary>Gives each entry its final labels, and stores the index of its stream in <see cref="_targetOf"/>.
     /// <see cref="AssignTargets"/> later replaces that with the index of the stream's builder.</summary>
-    /// <returns>The number of entries that are dropped because they have no labels.</returns>
-    private int AssignStreams(LogBatch batch)
+    private void AssignStreams(LogBatch batch)
     {
         InvalidateStaleRoutes(((IBatch)batch).Source);
         _targets.Clear();
         _places?.Clear();
         StreamRoute? route = null;
         _targetOf = ArrayPool<int>.Shared.Rent(batch.Count);
-        var unlabelled = 0;
-        var unlabelledBytes = 0L;
         var refused = 0;
         var entries = batch.Entries;
         for (var i = 0; i < entries.Length; i++)
@@ -129,14 +125,6 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             if (route.Metadata.Length > 0)
                 AddMetadata(batch, ref entry, route.Metadata, ReferenceEquals(route, before));
             if (route.IsTenantRefused) refused++;
-            if (route.Builder is null)
-            {
-                _targetOf[i] = -1;
-                unlabelled++;
-                unlabelledBytes += entry.LineLength;
-                continue;
-            }
-
             if (!ReferenceEquals(entry.Labels, route.Labels)) entry.Labels = route.Labels;
             if (route.Place < 0)
             {
@@ -151,8 +139,6 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
         CountChanged();
         if (refused > 0) destination.TenantsRefused(refused);
-        destination.Drop(batch, "", DropReason.NoLabels, unlabelled, unlabelledBytes, hasArrived: false);
-        return unlabelled;
     }
 
     private async ValueTask ChooseBuildersAsync(LogBatch batch, CancellationToken cancel)
@@ -184,10 +170,9 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
     private void AssignTargets(int entries)
     {
-        foreach (var stream in _streams) stream.Target = GetOrAddTarget(stream.Builder!);
+        foreach (var stream in _streams) stream.Target = GetOrAddTarget(stream.Builder);
         if (_streams.Count == 1) return; // the stream's index and its target are both 0
-        foreach (ref var target in _targetOf.AsSpan(0, entries))
-            if (target >= 0) target = _streams[target].Target;
+        foreach (ref var target in _targetOf.AsSpan(0, entries)) target = _streams[target].Target;
     }
 
     /// <summary>Clears the cached routes if anything from which they were computed has changed.</summary>
@@ -259,24 +244,22 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     private StreamRoute CreateRoute(LabelSet labels)
     {
         var settings = _settings!;
-        var (visible, tenant) = FinalLabels.Of(
-            labels, settings.ExternalLabels, settings.TenantChoice, destination.Labels);
-        if (visible.Count == 0) return new StreamRoute(visible, null);
-        var isRefused = !destination.Tenants.TryUse(tenant, settings);
-        byte[] refused = isRefused ? PushRequestWriter.MetadataOf(RefusedTenantName, tenant) : [];
-        if (isRefused) tenant = destination.Tenants.GetOverflowTenant(settings);
+        var final = FinalLabels.Of(labels, settings.ExternalLabels, settings.TenantChoice, destination.Labels);
+        var visible = final.GetStream(_source, destination.Labels);
+        var admission = destination.Tenants.Admit(final.Tenant, settings);
+        var tenant = admission.Tenant;
+        byte[] original = tenant == final.Tenant ? [] : PushRequestWriter.MetadataOf(RefusedTenantName, final.Tenant);
         var guarded = _guard?.Apply(visible, tenant, destination.Labels) ?? new GuardedStream(visible, []);
         var changed = ReferenceEquals(guarded.Labels, visible) ? null
             : destination.Changed(tenant, _guard!.Options.Action);
         destination.Taps.Sources.Add(_source, guarded.Labels);
-        return new StreamRoute(guarded.Labels, GetBuilder(tenant, settings.GetPartition(guarded.Labels)))
+        var fragments = new FragmentKey(destination.Id, tenant, settings.GetPartition(guarded.Labels));
+        var builder = destination.BuilderOf(new BuilderKey(fragments, _source) { IsSurplus = admission.IsSurplus });
+        return new StreamRoute(guarded.Labels, builder)
         {
-            Metadata = [.. guarded.Metadata, .. refused], Changed = changed, IsTenantRefused = isRefused,
+            Metadata = [.. guarded.Metadata, .. original], Changed = changed, IsTenantRefused = admission.IsRefused,
         };
     }
-
-    private LaneBuilder GetBuilder(string tenant, int partition) =>
-        destination.BuilderOf(new BuilderKey(new FragmentKey(destination.Id, tenant, partition), _source));
 
     private async ValueTask PostPartsAsync(LogBatch batch, CancellationToken cancel)
     {
@@ -327,13 +310,5 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
         // The cached builder had been retired as idle, so compute the routes again.
         _routes.Clear();
-    }
-
-    private void KeepTarget(LogBatch batch, int target)
-    {
-        var kept = new List<int>(batch.Count);
-        for (var i = 0; i < batch.Count; i++)
-            if (_targetOf[i] == target) kept.Add(i);
-        batch.Keep(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(kept));
     }
 }

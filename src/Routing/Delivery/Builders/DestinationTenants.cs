@@ -2,35 +2,50 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Builders;
 
+/// <summary>The tenant under which a destination stores entries.</summary>
+/// <param name="Tenant">The entries' own tenant, or <see cref="TenantChoice.Overflow"/>.</param>
+/// <param name="IsSurplus">Whether the tenant gets no lane, so that its entries are stored as dead letters.</param>
+internal readonly record struct TenantAdmission(string Tenant, bool IsSurplus)
+{
+    /// <summary>Whether the entries' own tenant exceeds <c>max_tenants</c>.</summary>
+    public bool IsRefused => IsSurplus || Tenant == TenantChoice.Overflow;
+}
+
 /// <summary>Tracks the tenants of a destination and limits their number, because each costs memory and lines can name
 /// any tenant. Thread-safe.</summary>
 internal sealed class DestinationTenants
 {
+    /// <summary>Surplus tenants cost a builder each, so there may be as many as <c>max_tenants</c>, and at least this
+    /// many. Beyond that, the tenant is a runaway value such as a request id.</summary>
+    public const int SurplusMin = 1000;
+
     private readonly Lock _gate = new();
     private readonly HashSet<string> _tenants = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _surplus = new(StringComparer.Ordinal);
     private int _version;
     private volatile bool _isFull;
 
-    /// <summary>Changes when tenants are removed, which invalidates cached results of <c>TryUse</c>.</summary>
+    /// <summary>Changes when tenants are removed, which invalidates cached admissions.</summary>
     public int Version => Volatile.Read(ref _version);
 
     /// <summary>Whether a tenant was rejected since idle tenants were last removed.</summary>
     public bool IsFull => _isFull;
 
-    /// <summary>Whether an endpoint of the fleet's writers has tenant entries. A host cannot see that in its own
-    /// settings.</summary>
-    public Func<bool> HasRemoteEntries { get; init; } = () => false;
-
     /// <summary>Configured tenants are always admitted, so that stray ids cannot displace them.</summary>
-    /// <returns>False if the tenant is new and the limit is reached.</returns>
-    public bool TryUse(string tenant, DestinationSettings settings) => tenant == settings.TenantChoice.Id
-        || settings.Tenants.Values.Any(routing => routing.Listed.Contains(tenant))
-        || TryUse(tenant, settings.TenantsMax);
+    public TenantAdmission Admit(string tenant, DestinationSettings settings)
+    {
+        var isConfigured = tenant == settings.TenantChoice.Id
+            || settings.Tenants.Values.Any(routing => routing.Listed.Contains(tenant));
+        if (isConfigured || TryUse(tenant, settings.TenantsMax)) return new TenantAdmission(tenant, IsSurplus: false);
 
-    /// <summary>The tenant for entries whose own was not admitted.</summary>
-    public string GetOverflowTenant(DestinationSettings settings) =>
-        settings.TenantChoice.Label.Length > 0 || settings.Tenants.Count > 0 || HasRemoteEntries()
-            ? TenantChoice.Overflow : settings.TenantChoice.Id;
+        lock (_gate)
+        {
+            if (_surplus.Count < Math.Max(settings.TenantsMax, SurplusMin)) _surplus.Add(tenant);
+            return _surplus.Contains(tenant)
+                ? new TenantAdmission(tenant, IsSurplus: true)
+                : new TenantAdmission(TenantChoice.Overflow, IsSurplus: false);
+        }
+    }
 
     /// <returns>False if the tenant is new and the limit is reached.</returns>
     public bool TryUse(string tenant, int tenantsMax)
@@ -48,13 +63,15 @@ internal sealed class DestinationTenants
         }
     }
 
-    /// <summary>Removes all tenants that are not in <paramref name="used"/>.</summary>
-    public void Keep(IReadOnlySet<string> used)
+    /// <summary>Removes all admitted tenants that are not in <paramref name="used"/>, and all surplus tenants that are
+    /// not in <paramref name="surplus"/>.</summary>
+    public void Keep(IReadOnlySet<string> used, IReadOnlySet<string> surplus)
     {
         lock (_gate)
         {
             var before = _tenants.Count;
             _tenants.IntersectWith(used);
+            _surplus.IntersectWith(surplus);
             if (_tenants.Count < before || _isFull) Volatile.Write(ref _version, _version + 1);
             _tenants.UnionWith(used);
             _tenants.Remove("");

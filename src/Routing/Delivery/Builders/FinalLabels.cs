@@ -4,7 +4,7 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>The labels and the tenant with which a stream leaves the node.</summary>
-/// <param name="Visible">The labels without hidden ones. The set may be empty, and Loki rejects such a stream.</param>
+/// <param name="Visible">The labels without hidden ones. The set may be empty.</param>
 /// <param name="Tenant">"" when the entry has none. The endpoint's own tenant is then used.</param>
 internal readonly record struct FinalLabels(LabelSet Visible, string Tenant)
 {
@@ -23,6 +23,12 @@ internal readonly record struct FinalLabels(LabelSet Visible, string Tenant)
             if (name.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)) visible = sets.Without(visible, name);
         return new FinalLabels(visible, GetTenant(merged, choice));
     }
+
+    /// <summary>Returns the labels that are pushed. Loki rejects a stream without labels, so such a stream gets its
+    /// source's id as <c>job</c>.</summary>
+    /// <param name="source">The id of the source component; "" if it is unknown.</param>
+    public LabelSet GetStream(string source, LabelSets sets) =>
+        Visible.Count > 0 ? Visible : sets.Of([new Label("job", source.Length > 0 ? source : "weir")]);
 
     /// <param name="labels">The stream's labels, including the external labels.</param>
     public static string GetTenant(LabelSet labels, TenantChoice choice) =>

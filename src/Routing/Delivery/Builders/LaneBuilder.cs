@@ -20,13 +20,16 @@ internal readonly record struct BuilderMessage(IBatch? Batch, TaskCompletionSour
 /// do.</param>
 internal readonly record struct BuilderKey(FragmentKey Fragments, string Source, string Endpoint = "")
 {
+    /// <inheritdoc cref="Fragment.IsSurplus"/>
+    public bool IsSurplus { get; init; }
+
     /// <summary>The builder's name in the actor tree, such as <c>loki.write.default
     /// loki.source.file.logs</c>.</summary>
     public string Name => string.Join(' ', new[]
     {
         Fragments.Destination, Endpoint, Fragments.Tenant,
         Describe("", PartitionNumber.GetShard(Fragments.Partition)),
-        Describe("side lane ", PartitionNumber.GetSide(Fragments.Partition)), Source,
+        Describe("side lane ", PartitionNumber.GetSide(Fragments.Partition)), Source, IsSurplus ? "surplus" : "",
     }.Where(part => part.Length > 0));
 
     private static string Describe(string prefix, int number) =>

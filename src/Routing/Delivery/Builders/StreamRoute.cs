@@ -6,10 +6,10 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>The final labels and the builder for one label set of one inlet. Only the source's loop uses it.</summary>
-/// <param name="shared">The builder for the shared lane; null if the entries have no labels.</param>
-internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
+/// <param name="shared">The builder for the shared lane.</param>
+internal sealed class StreamRoute(LabelSet labels, LaneBuilder shared)
 {
-    private readonly LaneBuilder? _shared = shared;
+    private readonly LaneBuilder _shared = shared;
     private TenantStreams? _streams;
     private SideLane? _side; // the side lane that Builder writes to
     private SideLane? _entered;
@@ -18,7 +18,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
 
     public LabelSet Labels => labels;
 
-    public LaneBuilder? Builder { get; private set; } = shared;
+    public LaneBuilder Builder { get; private set; } = shared;
 
     /// <summary>Encoded structured metadata that is added to every entry; may be empty.</summary>
     public byte[] Metadata { get; init; } = [];
@@ -47,7 +47,8 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// on.</param>
     public void Count(SideLanes sideLanes, double now, long oldBefore)
     {
-        var key = _shared!.Key;
+        if (IsTenantRefused) return; // dead letters need no side lane
+        var key = _shared.Key;
         if (_streams is null || _streams.IsRetired)
             _streams = sideLanes.GetOrAdd(key.Fragments.Destination, key.Fragments.Tenant);
         _service ??= MeteredStream.GetService(labels);
@@ -59,6 +60,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// <param name="mayWait">False if the source loses lines while it waits.</param>
     public async ValueTask ChooseBuilderAsync(Destination destination, bool mayWait, CancellationToken cancel)
     {
+        if (IsTenantRefused) return;
         SideLane? side;
         while (!_streams!.TryEnter(labels, _input, destination.Gate, out side))
         {
@@ -71,7 +73,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
 
         // Seal the shared lane's fragment before moving to a side lane. The order between the two lanes follows the
         // spool, so the stream's earlier lines must be stored first.
-        var key = _shared!.Key;
+        var key = _shared.Key;
         if (side is not null) await destination.BuilderOf(key).SealAsync(cancel);
         var partition = PartitionNumber.WithSide(key.Fragments.Partition, side?.Number ?? 0);
         Builder = destination.BuilderOf(key with { Fragments = key.Fragments with { Partition = partition } });

@@ -149,24 +149,22 @@ internal sealed class ViewRoutes(
     {
         var sets = destination.Labels;
         var merged = FinalLabels.Merge(labels, settings.ExternalLabels, sets);
-        var tenant = FinalLabels.GetTenant(merged, settings.TenantChoice);
-        var isRefused = !destination.Tenants.TryUse(tenant, settings);
-        if (isRefused) tenant = destination.Tenants.GetOverflowTenant(settings);
+        var admission = destination.Tenants.Admit(FinalLabels.GetTenant(merged, settings.TenantChoice), settings);
         // Remove only the tenant label. Other labels with "__" must stay, such as __name__ and Mimir's __replica__.
         var visible = view.View.Rules.Apply(sets.Without(merged, FinalLabels.TenantLabel), sets);
-        if (visible is not { Count: > 0 }) return new Route(labels, Dropped, isRefused);
-        var partition = settings.GetPartition(visible);
+        if (visible is not { Count: > 0 }) return new Route(labels, Dropped, admission.IsRefused);
+        var fragments = new FragmentKey(destination.Id, admission.Tenant, settings.GetPartition(visible));
         var builder = destination.BuilderOf(
-            new BuilderKey(new FragmentKey(destination.Id, tenant, partition), source, view.Endpoint));
+            new BuilderKey(fragments, source, view.Endpoint) { IsSurplus = admission.IsSurplus });
         var target = Builders.IndexOf(builder);
         if (target < 0)
         {
             target = Builders.Count;
             Builders.Add(builder);
-            _filter?.AddTarget(tenant);
+            _filter?.AddTarget(admission.Tenant);
         }
 
-        return new Route(visible, target, isRefused);
+        return new Route(visible, target, admission.IsRefused);
     }
 
     /// <param name="IsTenantRefused">Whether the series' own tenant was rejected, because the destination has too many

@@ -28,8 +28,8 @@ public sealed record RemoteWriteOptions : IValidated
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
-    /// <summary>Maximum number of active tenants. Samples of additional tenants go to the default tenant, or become
-    /// dead letters if tenant entries or <c>tenant_label</c> are used.</summary>
+    /// <summary>Maximum number of active tenants. Samples of additional tenants become dead letters of their own
+    /// tenant.</summary>
     [Argument("max_tenants")]
     [Range(Min = "1", Max = "100000")]
     public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;

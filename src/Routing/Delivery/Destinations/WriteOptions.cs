@@ -32,9 +32,8 @@ public sealed record WriteOptions : IValidated
     [Range(Min = "0"), Clamped]
     public int MaxStreams { get; init; }
 
-    /// <summary>Maximum number of active tenants, which limits their memory use. Lines of additional tenants go to the
-    /// default tenant. They become dead letters instead if <c>tenant</c> blocks, <c>tenants_file</c> or
-    /// <c>tenant_label</c> are used.</summary>
+    /// <summary>Maximum number of active tenants, which limits their memory use. Lines of additional tenants become
+    /// dead letters of their own tenant.</summary>
     [Argument("max_tenants")]
     [Range(Min = "1", Max = "100000")]
     public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;

@@ -20,7 +20,7 @@ public static class DropReason
     /// <summary>The queue was full, and <c>block_on_overflow</c> is disabled.</summary>
     public const string QueueIsFull = "queue_is_full";
 
-    /// <summary>The stream has no visible label, so Loki would reject it.</summary>
+    /// <summary>The stream had no visible label. This reason occurs only in stored ledgers.</summary>
     public const string NoLabels = "no_labels";
 
     /// <summary>The endpoint has blocked ingestion for this tenant (status 260).</summary>
@@ -32,8 +32,11 @@ public static class DropReason
     /// <summary>The tenant id is too long for any endpoint, and for the messages between nodes.</summary>
     public const string TenantTooLong = "tenant_too_long";
 
-    /// <summary>The tenant id cannot be sent, is invalid for the endpoint, or exceeds the limit of tenants.</summary>
+    /// <summary>The tenant id cannot be sent, or is invalid for the endpoint.</summary>
     internal const string TenantRefused = "tenant_refused";
+
+    /// <summary>The destination already had as many active tenants as <c>max_tenants</c> allows.</summary>
+    internal const string TooManyTenants = "too_many_tenants";
 
     /// <summary>The writers have parked (stored for a later retry) as much of the lane's data as they may.</summary>
     public const string ParkedFull = "parked_full";
@@ -81,9 +84,9 @@ public static class DropReason
     internal static bool IsRejection(string reason) => reason is IngesterError or RateLimited or IngestionBlocked
         or TenantRefused or PartlyStored or Unconfirmed or StreamLimitReached or ServerError;
 
-    /// <summary>Whether the metrics count a drop with this reason as intentional, and not as a failure. Except for
-    /// <see cref="NoLabels"/>, the configuration asks for these drops.</summary>
+    /// <summary>Whether the metrics count a drop with this reason as intentional, and not as a failure. The
+    /// configuration asks for these drops.</summary>
     public static bool IsOnPurpose(string reason) =>
-        reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels or BacklogFull
+        reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or BacklogFull
             or SeriesLimit;
 }

@@ -20,9 +20,6 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules
     /// <summary>Whether an endpoint of the writers gives this tenant to data without one.</summary>
     public Func<string, bool> IsDefaultTenant { get; init; } = _ => false;
 
-    /// <summary>Whether the endpoint has any tenant entries. It is set only for the endpoints of writers.</summary>
-    public bool HasTenantEntries { get; init; }
-
     /// <summary>Returns the rule for a tenant. An invalid tenant id gets <see cref="TenantRule.Send"/>, so that its
     /// lane turns its data into dead letters.</summary>
     public TenantRule GetRule(string tenant) => TenantChoice.IsSendable(tenant) ? Rules(tenant) : TenantRule.Send;

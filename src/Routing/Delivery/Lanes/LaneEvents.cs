@@ -18,7 +18,7 @@ internal sealed class LaneEvents(NodeEvents node)
 
     private readonly MetricFamily _tenantsRefused = node.Metrics.Counter(
         "weir_write_refused_tenant_entries_total",
-        "Entries of tenants beyond max_tenants, sent as the default tenant or dead-lettered.", "component_id");
+        "Entries of tenants beyond max_tenants, which became dead letters.", "component_id");
 
     public void EntriesDropped(string component, string host, string tenant, string reason, int entries, long bytes)
     {
@@ -107,9 +107,7 @@ internal sealed class LaneEvents(NodeEvents node)
         if (counted.Value == 0)
         {
             node.Log.Write(LogSeverity.Warn, destination,
-                "max_tenants is exceeded: entries of additional tenants go to the default tenant, or become dead "
-                + "letters if tenant entries or tenant_label are used; the original tenant is in structured metadata "
-                + "tenant_id",
+                "max_tenants is exceeded: entries of additional tenants become dead letters",
                 new LogField("max_tenants", tenantsMax));
         }
 

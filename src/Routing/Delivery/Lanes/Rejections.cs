@@ -29,6 +29,7 @@ internal static partial class Rejections
     /// <param name="reason">A <see cref="DropReason"/>.</param>
     public static FaultKind Classify(string tenant, string reason, string response) => reason switch
     {
+        DropReason.TooManyTenants => RejectionFaults.TooManyTenants,
         DropReason.TenantRefused when tenant == TenantChoice.Overflow => RejectionFaults.TooManyTenants,
         DropReason.TenantRefused or DropReason.TenantTooLong => RejectionFaults.InvalidTenant,
         DropReason.IngestionBlocked => RejectionFaults.Blocked,

@@ -7,8 +7,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <param name="Id">The component's <c>tenant_id</c>; "" leaves the choice to each endpoint.</param>
 internal sealed record TenantChoice(string Label, string Id)
 {
-    /// <summary>Stands in for tenants beyond <c>max_tenants</c>. No header can carry this id, so its entries become
-    /// dead letters, and not even an older writer sends them.</summary>
+    /// <summary>Stands in for tenants that are so far beyond <c>max_tenants</c> that they cannot have dead letters of
+    /// their own. No header can carry this id, so its entries become dead letters too.</summary>
     public const string Overflow = "«max_tenants»";
 
     public static TenantChoice None { get; } = new("", "");

@@ -67,10 +67,10 @@ internal static class DestinationFaults
     public static readonly FaultKind TooManyTenants = new("destination.too_many_tenants", FaultLevel.Warning)
     {
         Meaning = "The data has more active tenants than `max_tenants` allows.",
-        Cause = "max_tenants is reached: entries of additional tenants go to the default tenant, or become dead "
-            + "letters if tenant entries or tenant_label are used",
-        Remedy = "check {own_tenant}, or raise max_tenants",
-        PromtailRemedy = "check the tenant stages, or " + FaultText.Convert + "raise max_tenants",
+        Cause = "max_tenants is reached: entries of additional tenants become dead letters",
+        Remedy = "check {own_tenant}, or raise max_tenants; `weir deadletters` shows the entries",
+        PromtailRemedy = "check the tenant stages, or " + FaultText.Convert
+            + "raise max_tenants; `weir deadletters` shows the entries",
     };
 
     public static readonly FaultKind TooManyHeaders = new("destination.too_many_headers", FaultLevel.Warning)

@@ -46,6 +46,10 @@ public class Fragment(
     /// <summary>Whether some lines were already in their file when Weir opened it. Not stored in the spool.</summary>
     internal bool HasOldLines { get; init; }
 
+    /// <summary>Whether the tenant exceeds <c>max_tenants</c>, and gets no lane. The commit that stores such a fragment
+    /// also turns it into dead letters. Not stored in the spool.</summary>
+    internal bool IsSurplus { get; set; }
+
     public FragmentKey Key => key;
 
     public IReadOnlyList<string> Endpoints { get; internal set; } = endpoints;

@@ -36,7 +36,7 @@ public sealed class WriteArgumentTests
     [InlineData("external_labels = {dc = \"x\"}", "job", "{app=\"a\", dc=\"x\", job=\"1\"}",
         "{app=\"a\", dc=\"x\", job=\"2\"}")]
     [InlineData("max_streams = 1", "job", "{app=\"a\", job=\"1\"}")]
-    [InlineData("max_tenants = 1", "__tenant_id__", "1{app=\"a\"}", "{app=\"a\"}{\"tenant_id\":\"2\"}")]
+    [InlineData("max_tenants = 1", "__tenant_id__", "1{app=\"a\"}")]
     [InlineData("cardinality_guard {\n max_values_per_label = 1\n action = \"demote\"\n}", "job",
         "{app=\"a\", job=\"1\"}", "{app=\"a\"}{\"job\":\"2\"}")]
     public void Streams_arrive_as_the_destination_shapes_them(string body, string label, params string[] expected)

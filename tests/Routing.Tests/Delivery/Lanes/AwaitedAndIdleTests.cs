@@ -129,7 +129,7 @@ public sealed class AwaitedAndIdleTests
         });
 
     [Fact]
-    public void Lines_of_tenants_beyond_the_limit_go_to_the_endpoints_own_until_another_has_gone() =>
+    public void Lines_of_tenants_beyond_the_limit_are_dead_letters_until_another_has_gone() =>
         _fixture.Run(Settings() with { TenantsMax = 2 }, async () =>
         {
             using var inlet = _fixture.Delivery.ReceiverOf(DeliveryFixture.Id).Open();
@@ -145,8 +145,9 @@ public sealed class AwaitedAndIdleTests
             await Task.Delay(NodeDelivery.IdleMax + TimeSpan.FromMinutes(2), _fixture.Time);
             await SendAsync("t3");
 
-            Assert.Equal(["t1 t1", "t1 t1", "t2 t2", "t3 ", "t3 t3", "t4 "], _client.Pushes
+            Assert.Equal(["t1 t1", "t1 t1", "t2 t2", "t3 t3"], _client.Pushes
                 .SelectMany(push => push.Entries).Select(entry => $"{entry.Line} {entry.Tenant}").Order());
+            Assert.Equal(["t3", "t4"], _fixture.Spool.DeadLetters.Select(stored => stored.Letter.Lane.Tenant).Order());
             Assert.Equal(2, _fixture.Metrics.Sum("weir_write_refused_tenant_entries_total"));
             Assert.True(isFull);
             Assert.False(_fixture.Delivery.HasTooManyTenants(DeliveryFixture.Id));

@@ -46,20 +46,6 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public void An_entry_without_a_visible_label_is_dropped_and_counted()
-    {
-        _fixture.Run(Settings(), async () =>
-        {
-            using var inlet = _fixture.Delivery.ReceiverOf(DeliveryFixture.Id).Open();
-            await inlet.SendAsync(_fixture.Batch(["one", "two"], new Label("__path__", "x")), default);
-            await _fixture.DeliveredAsync();
-        });
-
-        Assert.Empty(_client.Pushes);
-        Assert.Equal(2, _fixture.Metric("loki_write_dropped_entries_total", "no_labels"));
-    }
-
-    [Fact]
     public void A_line_beyond_the_limit_is_a_dead_letter_and_its_neighbours_go()
     {
         var huge = new string('x', 8 * 1024 * 1024 + 1);

@@ -7,11 +7,10 @@ internal static class TenantIds
 {
     public const string NotSendable = "the tenant id cannot be sent in an HTTP header: it must be printable ASCII";
 
-    public const string TooMany = "there were more active tenants than max_tenants allows";
-
     /// <summary>The id cannot be sent, or the endpoint rejects its syntax.</summary>
     public static readonly Decision Invalid = new(Verdict.Refused, DropReason.TenantRefused);
 
     /// <summary>Why the data of a tenant that is not sendable becomes dead letters.</summary>
-    public static string DescribeRejection(string tenant) => tenant == TenantChoice.Overflow ? TooMany : NotSendable;
+    public static string DescribeRejection(string tenant) =>
+        tenant == TenantChoice.Overflow ? SurplusLetters.Detail : NotSendable;
 }
