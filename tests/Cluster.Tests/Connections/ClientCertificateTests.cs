@@ -32,8 +32,8 @@ public sealed class ClientCertificateTests : IAsyncLifetime
 
         foreach (var row in ConnectionRows.Trust)
         {
-            Assert.True(row.IsAcceptedByHttp == await IsAcceptedByHttpAsync(row), $"HTTP: {row.Name}");
-            Assert.True(row.IsAcceptedBySyslog == await IsAcceptedBySyslogAsync(weir, row), $"syslog: {row.Name}");
+            Assert.True(row.Delivers == await IsAcceptedByHttpAsync(row), $"HTTP: {row.Name}");
+            Assert.True(row.Delivers == await IsAcceptedBySyslogAsync(weir, row), $"syslog: {row.Name}");
         }
 
         Assert.False(_network.HasFirewallBeenAsked);
@@ -42,16 +42,14 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     }
 
     [Fact, Needs(Need.FormerRelease)]
-    public async Task The_last_release_accepted_no_rejected_client_except_by_a_download()
+    public async Task The_last_release_accepted_no_rejected_client_unless_its_row_says_so()
     {
-        var rows = Array.FindAll(ConnectionRows.Trust, row => !row.Delivers);
+        var rows = Array.FindAll(ConnectionRows.Trust, row => !row.Delivers && !row.IsNewlyRefused);
         var released = await ListenAsync(Environment.GetEnvironmentVariable("WEIR_OLD")!, rows, "leaf+issuing");
 
         foreach (var row in rows)
         {
-            // With a chain to the root, HTTP listeners have always accepted any purpose.
-            if (!row.IsAcceptedByHttp || row.Trusted == "root")
-                Assert.True(row.IsAcceptedByHttp == await IsAcceptedByHttpAsync(row), $"HTTP: {row.Name}");
+            Assert.False(await IsAcceptedByHttpAsync(row), $"HTTP: {row.Name}");
             Assert.False(await IsAcceptedBySyslogAsync(released, row), $"syslog: {row.Name}");
         }
     }
@@ -65,7 +63,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
         using var root = X509CertificateLoader.LoadCertificateFromFile(_network.Certificates.Join("md5-root"));
         using var leaf = X509CertificateLoader.LoadCertificateFromFile(_network.Certificates.Join(name));
 
-        var problem = new CertificateTrust([root], purpose: null).FindClientProblem(leaf, presented: null);
+        var problem = new CertificateTrust([root], CertificateTrust.ClientPurpose).FindClientProblem(leaf, null);
 
         Assert.Equal(isTrusted, problem is null);
     }

@@ -11,7 +11,7 @@ namespace Weir.Cluster.Tests.Connections;
 public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly ConnectionRow[] Tls = [.. Trust, .. Names];
-    private static readonly ConnectionRow[] Shared = [.. Tls, .. Http, .. Pushes];
+    private static readonly ConnectionRow[] Shared = [.. Tls, .. Http];
     private static readonly ConnectionRow[] All = [.. Shared, .. Promtail];
 
     private readonly CompanyNetwork _network = new();
@@ -62,7 +62,7 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact, Needs(Need.FormerRelease)]
     public async Task The_last_release_delivered_none_of_the_refused_rows()
     {
-        var refused = Array.FindAll(All, row => !row.Delivers);
+        var refused = Array.FindAll(All, row => !row.Delivers && !row.IsNewlyRefused);
         await _network.StartAsync(refused);
 
         var released = _network.Run(_network.CreateWeirCommand(

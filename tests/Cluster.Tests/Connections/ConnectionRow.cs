@@ -29,12 +29,8 @@ internal sealed record ConnectionRow(string Name, bool Delivers)
     /// <summary>Why Go's client has the opposite result; null if it has the same.</summary>
     public string? Difference { get; init; }
 
-    /// <summary>Whether an HTTP listener accepts <see cref="Chain"/> from a client.</summary>
-    public bool IsAcceptedByHttp { get; init; } = Delivers;
-
-    public bool IsAcceptedBySyslog { get; init; } = Delivers;
-
-    public bool PassesProbe { get; init; } = Delivers;
+    /// <summary>The last release accepted the row, as a client or a listener. The changelog names the step.</summary>
+    public bool IsNewlyRefused { get; init; }
 
     public bool DeliversWithGo => Difference is null ? Delivers : !Delivers;
 }

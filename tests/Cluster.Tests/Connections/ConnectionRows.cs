@@ -28,12 +28,9 @@ internal static class ConnectionRows
         Present("a pinned self-signed leaf", true, "self", "self"),
         Present("a firewalled issuer URL", true, "walled-leaf+walled", "root"),
         Present("a firewalled issuer URL above the anchor", true, "walled-leaf", "walled"),
-        Present("an omitted intermediate with an issuer URL", true, "published-leaf", "root") with
+        Present("an omitted intermediate with an issuer URL", false, "published-leaf", "root") with
         {
-            Difference = "Go never downloads an issuer, but servers that work with earlier releases must keep working",
-            IsAcceptedByHttp = false,
-            IsAcceptedBySyslog = false,
-            PassesProbe = false,
+            IsNewlyRefused = true,
         },
         Present("an intermediate with an issuer URL", true, "published-leaf+published", "root"),
         Present("a renewed CA beside its expired copy", true, "leaf+issuing", "root+former"),
@@ -66,9 +63,9 @@ internal static class ConnectionRows
         Present("a pinned leaf used as a CA", false, "child+leaf", "leaf"),
         Present("an anchor without the CA flag", false, "flagless-leaf+flagless", "flagless"),
         Present("a path that is too long for the anchor", false, "deep-leaf+deep+issuing", "issuing"),
-        Present("the wrong purpose", false, "signing+issuing", "root") with { IsAcceptedByHttp = true },
-        Present("the wrong purpose of a pinned leaf", false, "signing", "signing") with { IsAcceptedByHttp = true },
-        Present("the wrong purpose of the anchor", false, "signer-leaf", "signer") with { IsAcceptedByHttp = true },
+        Present("the wrong purpose", false, "signing+issuing", "root") with { IsNewlyRefused = true },
+        Present("the wrong purpose of a pinned leaf", false, "signing", "signing") with { IsNewlyRefused = true },
+        Present("the wrong purpose of the anchor", false, "signer-leaf", "signer") with { IsNewlyRefused = true },
     ];
 
     /// <summary>These also run for gRPC and Kubernetes.</summary>
@@ -85,11 +82,11 @@ internal static class ConnectionRows
         Present(PinnedMd5, true, "md5", "md5"),
         Present("MD5 on the leaf", false, "md5", "md5-root"),
         Present("MD5 on the intermediate", false, "md5-ca-leaf+md5-ca", "md5-root"),
-        NameOnlyInSubject("a common name", true, "short+issuing", "loki"),
-        NameOnlyInSubject("a common name within the CA's constraints", true, "inside+limited", "mimir"),
-        NameOnlyInSubject("a common name outside the CA's constraints", false, "outside+limited", "loki"),
-        NameOnlyInSubject("a wildcard outside the CA's constraints", false, "wildcard+limited", "eu.logs.test"),
-        NameOnlyInSubject("an address outside the CA's constraints", false, "address+subnet", ""),
+        NameOnlyInSubject("a common name", "short+issuing", "loki") with { IsNewlyRefused = true },
+        NameOnlyInSubject("a permitted common name", "inside+limited", "mimir") with { IsNewlyRefused = true },
+        NameOnlyInSubject("a common name outside the CA's constraints", "outside+limited", "loki"),
+        NameOnlyInSubject("a wildcard outside the CA's constraints", "wildcard+limited", "eu.logs.test"),
+        NameOnlyInSubject("an address outside the CA's constraints", "address+subnet", ""),
         new("no verification", true) { Chain = "walled-leaf+walled", Trusted = "", SkipsVerification = true },
         new("a client certificate", true) { Server = Verifying, ClientChain = "walled-leaf+walled" },
     ];
@@ -125,6 +122,10 @@ internal static class ConnectionRows
         Proxy("a CONNECT header", true, "'http://TEAM_PROXY'" + TeamHeader),
         Proxy("a missing CONNECT header", false, "'http://TEAM_PROXY'"),
         Proxy("a CONNECT header without CONNECT", true, "'http://PLAIN_PROXY'" + TeamHeader) with { Chain = "" },
+        Proxy("plain HTTP to a proxy that needs the CONNECT header", false, "'http://TEAM_PROXY'" + TeamHeader) with
+        {
+            Chain = "", IsNewlyRefused = true,
+        },
         Proxy("an HTTPS proxy", true, "'https://TLS_PROXY'"),
         Proxy("an HTTPS proxy to an expired server", false, "'https://TLS_PROXY'") with { Chain = "expired+issuing" },
         Proxy("an HTTPS proxy that forwards", true, "'https://TLS_PROXY'") with { Chain = "" },
@@ -154,15 +155,6 @@ internal static class ConnectionRows
         },
     ];
 
-    /// <summary>Not for probes.</summary>
-    public static readonly ConnectionRow[] Pushes =
-    [
-        Proxy("plain HTTP through a proxy that needs the CONNECT header", true, "'http://TEAM_PROXY'" + TeamHeader) with
-        {
-            Chain = "", Difference = "Go never tunnels plain HTTP, but earlier releases do",
-        },
-    ];
-
     /// <summary>Settings that Debian's Prometheus lacks.</summary>
     public static readonly ConnectionRow[] Promtail =
     [
@@ -176,12 +168,17 @@ internal static class ConnectionRows
         {
             Client = Host, Server = Require("$host", "127.0.0.1"),
         },
-        new("a Host header that names the server", true)
+        new("a Host header that names the server", false)
+        {
+            Client = Host, Chain = "named+issuing", IsNewlyRefused = true,
+        },
+        new("a Host header and server_name", true)
         {
             Client = Host,
             Chain = "named+issuing",
+            ServerName = "logs.test",
             Server = Require("$host", "logs.test") + Require("$ssl_server_name", "logs.test"),
-            Difference = "Promtail ignores the header, but earlier releases use it",
+            Difference = "Promtail ignores the header, but with server_name it is the only way to choose the host",
         },
         new("a Host header beside a wrong server_name", false)
         {
@@ -230,13 +227,8 @@ internal static class ConnectionRows
     private static ConnectionRow Present(string name, bool delivers, string chain, string trusted) =>
         new(name, delivers) { Chain = chain, Trusted = trusted };
 
-    private static ConnectionRow NameOnlyInSubject(string name, bool delivers, string chain, string host) =>
-        new(name, delivers)
-        {
-            Chain = chain,
-            ServerName = host,
-            Difference = delivers ? "Go ignores the common name, but earlier releases accept it" : null,
-        };
+    private static ConnectionRow NameOnlyInSubject(string name, string chain, string host) =>
+        new(name, false) { Chain = chain, ServerName = host };
 
     /// <summary>The request must come from the proxy's address, without what was meant for the proxy.</summary>
     private static ConnectionRow Proxy(string name, bool delivers, string url) => new(name, delivers)

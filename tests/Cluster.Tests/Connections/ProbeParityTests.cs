@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using static Weir.Cluster.Tests.Connections.ConnectionRows;
@@ -57,7 +58,7 @@ public sealed class ProbeParityTests
     }
 
     [Fact]
-    public async Task A_probe_uses_no_issuer_that_a_push_has_downloaded()
+    public async Task Probes_and_pushes_use_no_issuer_that_was_once_downloaded()
     {
         var omitted = new ConnectionRow("omitted", true) { Chain = "published-leaf" };
         var sent = new ConnectionRow("sent", true) { Chain = "published-leaf+published" };
@@ -80,11 +81,10 @@ public sealed class ProbeParityTests
             }
             """);
         string[] environment = [$"HOME={network.Folder}", $"SSL_CERT_FILE={network.Certificates.Join("root")}"];
-        var first = network.Run([.. environment, .. command]);
-        await Eventually.SeeAsync("the push", () => Task.FromResult(network.Requests),
-            seen => seen.Contains($"{network.GetPort(omitted.Name)} 204"));
-        await first.StopAsync();
-        Assert.NotEmpty(Directory.GetFiles($"{network.Folder}/.dotnet", "*.pfx", SearchOption.AllDirectories));
+        // .NET keeps the issuers that any program of the user has downloaded in this folder.
+        var cache = Directory.CreateDirectory($"{network.Folder}/.dotnet/corefx/cryptography/x509stores/ca");
+        using var issuer = X509CertificateLoader.LoadCertificateFromFile(network.Certificates.Join("published"));
+        await File.WriteAllBytesAsync($"{cache}/{issuer.Thumbprint}.pfx", issuer.Export(X509ContentType.Pkcs12));
 
         var weir = network.Run([.. environment, .. command]);
 
@@ -94,12 +94,14 @@ public sealed class ProbeParityTests
         const string Probe = "api/v0/component/prometheus.exporter.blackbox.all/metrics?module=web&target=";
         Assert.Equal(0, (await ReadAsync(client, Probe + network.GetUrl(omitted)))["probe_success"]);
         Assert.Equal(1, (await ReadAsync(client, Probe + network.GetUrl(sent)))["probe_success"]);
+        await weir.SaidAsync("is an intermediate CA that was not sent");
+        Assert.DoesNotContain($"{network.GetPort(omitted.Name)} 204", network.Requests);
     }
 
     private static IEnumerable<string> Compare(
         ConnectionRow row, Dictionary<string, double> ours, Dictionary<string, double> theirs)
     {
-        if (ours["probe_success"] != (row.PassesProbe ? 1 : 0)) yield return "Weir's result";
+        if (ours["probe_success"] != (row.Delivers ? 1 : 0)) yield return "Weir's result";
         if (theirs["probe_success"] != (row.DeliversWithGo ? 1 : 0)) yield return "blackbox_exporter's result";
         if (!row.Delivers || !row.DeliversWithGo) yield break;
         foreach (var name in Compared)

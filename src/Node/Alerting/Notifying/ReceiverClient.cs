@@ -73,7 +73,7 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         try
         {
-            await ConnectionTest.RunAsync(UserInfo.Without(receiver.Url), receiver.Options.Http, time, either.Token);
+            await ConnectionTest.RunAsync(UserInfo.Without(receiver.Url), receiver.Options.Http, either.Token);
             return null;
         }
         catch (Exception failure)

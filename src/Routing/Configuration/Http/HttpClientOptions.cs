@@ -64,9 +64,8 @@ public sealed record HttpClientOptions : IValidated
     /// <summary>Whether one of the authentication methods that all components support is configured.</summary>
     public bool IsAuthenticated => WaysToAuthenticate().Any();
 
-    /// <summary>Whether a configured <c>Host</c> header is still sent when the TLS handshake for that name fails, and
-    /// the request is repeated with the URL's host as the server name. OpenTelemetry's clients always send the header,
-    /// while Promtail's ignore it.</summary>
+    /// <summary>Whether a configured <c>Host</c> header is also sent over TLS without a server name. OpenTelemetry's
+    /// clients always send the header, while Promtail's ignore it.</summary>
     internal bool AlwaysSendsHost { get; init; }
 
     /// <inheritdoc/>

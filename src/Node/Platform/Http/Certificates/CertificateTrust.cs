@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -10,9 +11,9 @@ internal sealed class UntrustedCertificateException(string message) : Authentica
 /// <summary>Verifies the chains of peers, for clients and listeners. As in Go, every trusted certificate is an anchor,
 /// while .NET accepts only a chain that ends in a root.</summary>
 /// <param name="anchors">The trusted certificates; null for those of the system.</param>
-/// <param name="purpose">The extended key usage that the chain must allow; null for any.</param>
+/// <param name="purpose">The extended key usage that the chain must allow.</param>
 /// <seealso href="docs/decisions/0091-certificates-and-proxies.md"/>
-internal sealed class CertificateTrust(X509Certificate2Collection? anchors, string? purpose)
+internal sealed class CertificateTrust(X509Certificate2Collection? anchors, string purpose)
 {
     public const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
     public const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
@@ -23,13 +24,15 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     private const X509ChainStatusFlags UnknownIssuer =
         X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
-    /// <summary>The timeout for downloading an issuer's certificate. It is well below the usual request timeout of 10
-    /// s, so that a stalled download is reported as a certificate error instead of a timeout of the request.</summary>
-    private static readonly TimeSpan DownloadTimeout = TimeSpan.FromSeconds(3);
+    private const string RsaPss = "1.2.840.113549.1.1.10";
 
-    /// <summary>RSA with MD2, MD4 and MD5. Such signatures can be forged, but the runtime accepts them.</summary>
+    /// <summary>RSA with MD2, MD4 and MD5, and RSA (two ids), DSA and ECDSA with SHA-1. Such signatures can be forged,
+    /// but the runtime accepts them.</summary>
     private static readonly string?[] BrokenSignatures =
-        ["1.2.840.113549.1.1.2", "1.2.840.113549.1.1.3", "1.2.840.113549.1.1.4"];
+    [
+        "1.2.840.113549.1.1.2", "1.2.840.113549.1.1.3", "1.2.840.113549.1.1.4",
+        "1.2.840.113549.1.1.5", "1.3.14.3.2.29", "1.2.840.10040.4.3", "1.2.840.10045.4.1",
+    ];
 
     /// <summary>Creates the policy for the chain that the runtime builds before it calls the handshake's callback. The
     /// default policy would download issuers for that chain.</summary>
@@ -39,33 +42,24 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         {
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
-            UrlRetrievalTimeout = DownloadTimeout,
         };
-        if (purpose is not null) policy.ApplicationPolicy.Add(new Oid(purpose));
+        policy.ApplicationPolicy.Add(new Oid(purpose));
         if (anchors is null) return policy;
         policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(anchors);
         return policy;
     }
 
-    /// <summary>Verifies a server against each of the trusts. Downloads issuers only if all fail without them.
-    /// </summary>
+    /// <summary>Verifies a server against each of the trusts.</summary>
     /// <returns>When the verified chain expires.</returns>
     /// <exception cref="UntrustedCertificateException">None of the trusts accepts the server's certificate.</exception>
     public static DateTime VerifyServer(CertificateTrust[] trusts, PeerCertificate server)
     {
-        var verdicts = Array.ConvertAll(trusts, trust => trust.Verify(server, mayDownload: false));
-        for (var i = 0; i < trusts.Length; i++)
-        {
-            if (verdicts.Any(verdict => verdict.IsTrusted)) break;
-            var trust = trusts[i];
-            var needsDownload = verdicts[i].LacksIssuer && !server.MustSendIssuers;
-            if (needsDownload) verdicts[i] = IssuerDownloads.Allow(() => trust.Verify(server, mayDownload: true));
-        }
-
+        var verdicts = Array.ConvertAll(trusts, trust => trust.Verify(server));
         var best = verdicts.FirstOrDefault(verdict => verdict.IsTrusted, verdicts[0]);
         if (best.IsTrusted) return best.ExpiresAt;
-        throw new UntrustedCertificateException($"the server's certificate is not trusted: {best.Problem}");
+        var advice = best.LacksIssuer ? "; add that CA's certificate to the server's chain or to ca_file" : "";
+        throw new UntrustedCertificateException($"the server's certificate is not trusted: {best.Problem}{advice}");
     }
 
     /// <summary>Applies Weir's additional rules to a handshake whose chain the runtime has found valid.</summary>
@@ -76,14 +70,13 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         return verdict.IsTrusted;
     }
 
-    /// <summary>Verifies a client's certificate. It downloads no issuers, because an unauthenticated client must not
-    /// make a listener fetch a URL.</summary>
+    /// <summary>Verifies a client's certificate.</summary>
     /// <returns>Why the client is rejected; null if it is trusted.</returns>
     public string? FindClientProblem(X509Certificate? certificate, X509Chain? presented)
     {
         const string Rejected = "the client's certificate is not trusted: ";
         if (certificate is not X509Certificate2 leaf) return Rejected + "none was presented";
-        var verdict = Verify(new PeerCertificate(leaf, presented), mayDownload: false);
+        var verdict = Verify(new PeerCertificate(leaf, presented));
         if (verdict.IsTrusted) return null;
         var advice = verdict.LacksIssuer
             ? "; if that is an intermediate CA, append its certificate to the client's certificate file"
@@ -91,11 +84,9 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         return Rejected + verdict.Problem + advice;
     }
 
-    private Verdict Verify(PeerCertificate peer, bool mayDownload)
+    private Verdict Verify(PeerCertificate peer)
     {
-        var policy = CreatePolicy();
-        policy.DisableCertificateDownloads = !mayDownload;
-        var verdict = Build(peer, policy);
+        var verdict = Build(peer, CreatePolicy());
         if (verdict.IsTrusted) return verdict;
         return VerifyOtherChains(peer, verdict).FirstOrDefault(other => other.IsTrusted, verdict);
     }
@@ -187,25 +178,45 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     private static Verdict JudgeValidPath(
         PeerCertificate peer, List<X509Certificate2> path, X509Certificate2Collection known)
     {
+        var isServer = peer.Host.Length > 0;
         foreach (var (subject, issuer) in path.Zip(path.Skip(1)))
         {
-            if (BrokenSignatures.Contains(subject.SignatureAlgorithm.Value))
-                return Reject(subject, "is signed with MD5 or an older hash: issue it again with SHA-256");
+            if (HasBrokenSignature(subject))
+                return Reject(subject, "is signed with SHA-1, MD5 or an older hash: issue it again with SHA-256");
             if (HasWeakKey(issuer))
                 return Reject(issuer, $"has an RSA key of less than {RsaBitsMin} bits: replace this CA");
-            var isHostForbidden = peer.Host.Length > 0 && !NameConstraints.Allow(issuer, peer.Host);
-            if (isHostForbidden && !peer.HasHostAsAlternativeName)
+            var isExcluded = isServer && NameConstraints.Exclude(issuer, peer.Host);
+            if (isExcluded && !peer.HasAlternativeName(allowWildcards: false))
                 return Reject(issuer, $"has name constraints that do not allow {CertificateText.Quote(peer.Host)}");
         }
 
+        if (isServer && !peer.HasAlternativeName(allowWildcards: true))
+        {
+            return Reject(path[0], $"has {CertificateText.Quote(peer.Host)} only as its common name: issue it again "
+                + "with that subject alternative name");
+        }
+
+        // The runtime also builds chains from the issuers that any .NET program of this user has once downloaded.
         foreach (var intermediate in path.Skip(1).SkipLast(1))
         {
-            var isMissing = peer.MustSendIssuers
-                && !peer.Sent.Concat(known).Any(other => CanReplace(other, intermediate));
-            if (isMissing) return Reject(intermediate, "is an intermediate CA that the server does not send");
+            if (peer.Sent.Concat(known).Any(other => CanReplace(other, intermediate))) continue;
+            return Reject(intermediate, "is an intermediate CA that was not sent") with { LacksIssuer = true };
         }
 
         return new Verdict(null) { ExpiresAt = path.Min(certificate => certificate.NotAfter) };
+    }
+
+    private static bool HasBrokenSignature(X509Certificate2 certificate)
+    {
+        var algorithm = certificate.SignatureAlgorithm.Value;
+        if (algorithm != RsaPss) return BrokenSignatures.Contains(algorithm);
+        // RSA-PSS names its hash in the parameter [0], which is absent for SHA-1 (RFC 4055).
+        var fields = new AsnReader(certificate.RawDataMemory, AsnEncodingRules.BER).ReadSequence();
+        fields.ReadEncodedValue();
+        var identifier = fields.ReadSequence();
+        identifier.ReadObjectIdentifier();
+        var parameters = identifier.HasData ? identifier.ReadSequence() : identifier;
+        return !parameters.HasData || parameters.PeekTag().TagValue != 0;
     }
 
     private static bool HasWeakKey(X509Certificate2 authority)
@@ -240,11 +251,12 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
             .Any(constraints => constraints.CertificateAuthority);
         if (isIssuer && !isAuthority) return "is not a CA, so it cannot issue certificates";
         var defect = element.ChainElementStatus.FirstOrDefault(status => (status.Status & ~UnknownIssuer) != 0);
+        var role = purpose == ServerPurpose ? "server" : "client";
         return defect.Status switch
         {
             X509ChainStatusFlags.NoError => null,
             X509ChainStatusFlags.NotValidForUsage =>
-                $"has a key usage that does not allow {(purpose == ServerPurpose ? "server" : "client")} certificates",
+                $"has a key usage that does not allow {role} certificates: issue it again with the usage {role}Auth",
             _ => $"is invalid: {defect.StatusInformation.TrimEnd('.')}",
         };
     }

@@ -2,8 +2,7 @@ using System.Net;
 
 namespace Weir.Node.Platform.Http.Certificates;
 
-/// <summary>Keeps the runtime from downloading the issuer URLs of certificates, except within <see cref="Allow"/>.
-/// </summary>
+/// <summary>Keeps the runtime from downloading the issuer URLs of certificates.</summary>
 /// <remarks>Akka's listener and the RabbitMQ client accept no chain policy, and .NET has no process-wide switch. .NET
 /// downloads issuers through <see cref="HttpClient.DefaultProxy"/>, so this class installs itself as that proxy. Every
 /// HTTP client of Weir must therefore choose its own proxy, or none.</remarks>
@@ -13,37 +12,18 @@ internal sealed class IssuerDownloads : IWebProxy
     /// connection.</summary>
     private static readonly Uri Blocked = new("blocked://issuer-downloads");
 
-    private static readonly AsyncLocal<bool> IsAllowed = new();
-
     private readonly IWebProxy _environment = EnvironmentProxy;
 
     /// <summary>The runtime's own default, which follows the environment variables.</summary>
     public static IWebProxy EnvironmentProxy =>
         HttpClient.DefaultProxy is IssuerDownloads installed ? installed._environment : HttpClient.DefaultProxy;
 
-    public ICredentials? Credentials
-    {
-        get => _environment.Credentials;
-        set => _environment.Credentials = value;
-    }
+    public ICredentials? Credentials { get; set; }
 
     /// <summary>Blocks issuer downloads. Call this before the first handshake of the process.</summary>
     public static void Restrict() => HttpClient.DefaultProxy = new IssuerDownloads();
 
-    public static T Allow<T>(Func<T> buildChain)
-    {
-        IsAllowed.Value = true;
-        try
-        {
-            return buildChain();
-        }
-        finally
-        {
-            IsAllowed.Value = false;
-        }
-    }
+    public Uri? GetProxy(Uri destination) => Blocked;
 
-    public Uri? GetProxy(Uri destination) => IsAllowed.Value ? _environment.GetProxy(destination) : Blocked;
-
-    public bool IsBypassed(Uri host) => IsAllowed.Value && _environment.IsBypassed(host);
+    public bool IsBypassed(Uri host) => false;
 }

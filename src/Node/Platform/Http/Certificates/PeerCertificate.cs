@@ -10,16 +10,17 @@ internal sealed record PeerCertificate(X509Certificate2 Leaf, X509Chain? Handsha
     /// <summary>The name that the leaf has matched; "" for a client.</summary>
     public string Host { get; init; } = "";
 
-    /// <summary>Whether downloaded or cached issuers are disregarded. Probes set this, because they must fail where
-    /// other clients would.</summary>
-    public bool MustSendIssuers { get; init; }
-
     /// <summary>The additional certificates that the peer has sent with its leaf.</summary>
     public X509Certificate2Collection Sent => Handshake?.ChainPolicy.ExtraStore ?? [];
 
-    /// <summary>Whether the leaf lists the host itself, so that OpenSSL has applied the name constraints to it. A
-    /// wildcard does not count, because OpenSSL accepts one that covers an excluded name.</summary>
-    public bool HasHostAsAlternativeName =>
-        Uri.CheckHostName(Host) != UriHostNameType.Unknown
-        && Leaf.MatchesHostname(Host, allowWildcards: false, allowCommonName: false);
+    /// <summary>Whether an alternative name of the leaf matches the host. The runtime also accepts the common name.
+    /// </summary>
+    public bool HasAlternativeName(bool allowWildcards)
+    {
+        if (Uri.CheckHostName(Host) != UriHostNameType.Unknown)
+            return Leaf.MatchesHostname(Host, allowWildcards, allowCommonName: false);
+        // MatchesHostname rejects a server_name that is no valid host name. As in Go, it must match literally.
+        return Leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .Any(names => names.EnumerateDnsNames().Contains(Host, StringComparer.OrdinalIgnoreCase));
+    }
 }

@@ -1,3 +1,5 @@
+using Weir.Routing.Configuration.Http;
+
 namespace Weir.Node.Platform.Http.Clients;
 
 internal enum ConnectionStep
@@ -19,13 +21,18 @@ internal sealed class ConnectionAttempt
     /// <summary>The name for TLS; "" for the <c>Host</c> header or, without one, the URL's host.</summary>
     public string ServerName { get; init; } = "";
 
-    /// <summary>Whether a proxy is asked for a tunnel even if the server does not use TLS.</summary>
-    public bool AlwaysTunnels { get; init; }
-
     public ConnectionStep Step { get; set; }
 
     /// <summary>Why the new TLS connection ended before its first byte of data; null if it has not ended.</summary>
     public IOException? Rejection { get; set; }
+
+    /// <summary>Chooses the TLS name as Go does: <c>server_name</c>, or else the URL's host. Only gRPC uses its
+    /// authority, which is the <c>Host</c> header.</summary>
+    public static ConnectionAttempt Create(HttpClientOptions options, Uri url)
+    {
+        var name = options.Tls?.ServerName ?? "";
+        return new ConnectionAttempt { ServerName = name.Length > 0 || options.Proxy.IsForGrpc ? name : url.IdnHost };
+    }
 
     /// <summary>Returns the request's attempt, or a new one for the runtime's own CONNECT requests, which have
     /// none.</summary>

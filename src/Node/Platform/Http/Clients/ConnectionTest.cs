@@ -13,13 +13,13 @@ internal sealed class ConnectionTest : IConnector
     private volatile bool _isConnected;
 
     /// <exception cref="HttpRequestException">No connection could be established.</exception>
-    public static async Task RunAsync(
-        Uri server, HttpClientOptions options, TimeProvider time, CancellationToken cancel)
+    public static async Task RunAsync(Uri server, HttpClientOptions options, CancellationToken cancel)
     {
         var test = new ConnectionTest();
         var transport = new Transport(options.Proxy, LoadTls(options), test);
-        using var client = new HttpMessageInvoker(new FallbackHandler(options, time, transport));
+        using var client = new HttpMessageInvoker(transport);
         using var request = new HttpRequestMessage(HttpMethod.Head, server);
+        ConnectionAttempt.Create(options, server).AttachTo(request);
         try
         {
             using var response = await client.SendAsync(request, cancel);
@@ -41,8 +41,8 @@ internal sealed class ConnectionTest : IConnector
         throw new IOException("the test ends before the request");
     }
 
-    /// <summary>Loads the TLS files. They can be unusable during a renewal. A test can run as part of a push, so it
-    /// then throws the same exception as a request would.</summary>
+    /// <summary>Loads the TLS files. They can be unusable during a renewal. The test then throws the same
+    /// exception as a request would.</summary>
     private static TlsMaterial LoadTls(HttpClientOptions options)
     {
         try

@@ -77,6 +77,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         var server = (request.RequestUri!.IdnHost, request.RequestUri.Port);
+        ConnectionAttempt.Create(_options, request.RequestUri).AttachTo(request);
         var pool = Enter(server);
         try
         {

@@ -8,11 +8,16 @@ namespace Weir.Node.Platform.Http.Clients;
 internal sealed class CredentialsHandler(Credentials? credentials, HttpClientOptions options, HttpMessageHandler inner)
     : DelegatingHandler(inner)
 {
+    /// <summary>Whether a configured <c>Host</c> header is removed from HTTPS requests, before they are signed.
+    /// </summary>
+    public bool OmitsHostOverTls { get; init; }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         foreach (var (name, _) in options.HttpHeaders) request.Headers.Remove(name);
         foreach (var (name, _) in options.HttpHeaderFiles) request.Headers.Remove(name);
         request.Headers.Remove(AwsSignature.TokenHeader);
+        if (OmitsHostOverTls && request.RequestUri!.Scheme == Uri.UriSchemeHttps) request.Headers.Remove("Host");
         if (RedirectHandler.LeftOrigin(request)) return await base.SendAsync(request, cancel);
         if (credentials is not null) await credentials.AddToAsync(request, cancel);
         foreach (var (name, values) in options.HttpHeaders)

@@ -39,8 +39,14 @@ public static class HttpClients
     internal static HttpMessageHandler CreateHandler(
         HttpClientOptions options, TimeProvider time, bool pings = false, ReadTick? tick = null)
     {
-        var connections = new FallbackHandler(options, time, new ConnectionsHandler(options, pings) { Tick = tick });
-        HttpMessageHandler handler = new CredentialsHandler(Credentials.From(options, time), options, connections);
+        var connections = new ConnectionsHandler(options, pings) { Tick = tick };
+        HttpMessageHandler handler = new CredentialsHandler(Credentials.From(options, time), options, connections)
+        {
+            // Go ignores a configured Host header, so a file can have one that the server does not know, and that
+            // contradicts the name of the handshake. With server_name, the file chooses both names.
+            OmitsHostOverTls = string.IsNullOrEmpty(options.Tls?.ServerName)
+                && !options.AlwaysSendsHost && !options.Proxy.IsForGrpc,
+        };
         return options.FollowRedirects ? new RedirectHandler(handler) : handler;
     }
 }

@@ -49,12 +49,7 @@ internal static class HttpTunnel
             : $"the proxy refused to connect: {string.Join(' ', words.Skip(1))}";
         throw new ProxyException(proxy, new HttpRequestException(cause))
         {
-            Refusal = status switch
-            {
-                407 when lines.Any(IsChallenge) => TunnelRefusal.Challenged,
-                < 500 or 501 => TunnelRefusal.NotAllowed,
-                _ => TunnelRefusal.None, // the server behind it is unreachable
-            },
+            IsChallenge = status == 407 && lines.Any(IsChallenge),
         };
     }
 

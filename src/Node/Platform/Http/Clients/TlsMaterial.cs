@@ -115,11 +115,7 @@ internal sealed class TlsMaterial
     {
         if (certificate is not X509Certificate2 leaf)
             throw new AuthenticationException("the server presented no certificate");
-        var server = new PeerCertificate(leaf, chain)
-        {
-            Host = ((SslStream)sender).TargetHostName,
-            MustSendIssuers = observer is not null,
-        };
+        var server = new PeerCertificate(leaf, chain) { Host = ((SslStream)sender).TargetHostName };
         observer?.NotePresented(leaf, server.Sent);
         var trustsSystem = trustsSystemToo || _authorities is null;
         if (trustsSystem && errors == SslPolicyErrors.None)

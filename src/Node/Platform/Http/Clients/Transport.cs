@@ -93,7 +93,7 @@ internal sealed class Transport : HttpMessageHandler
         }
         catch (HttpRequestException failure) when (failure.InnerException is ProxyException refused)
         {
-            if (refused.Refusal != TunnelRefusal.Challenged) throw refused;
+            if (!refused.IsChallenge) throw refused;
             // Only the runtime can answer a Digest, NTLM or Negotiate challenge, so send the request again through it.
             _isChallenged = true;
             if (!IsLeftToRuntime(request, attempt, proxy!)) throw refused;
@@ -127,7 +127,7 @@ internal sealed class Transport : HttpMessageHandler
         if (proxy.Scheme == SocksTunnel.Scheme || HasOtherName(request, attempt)) return false;
         if (proxy.Scheme is "socks4" or "socks4a") return true;
         if (proxy.Scheme is not ("http" or "https")) return false;
-        if (!IsSecure(request)) return !attempt.AlwaysTunnels;
+        if (!IsSecure(request)) return !_options.IsForGrpc; // as in Go, only gRPC tunnels without TLS
         // The runtime can answer the proxy's challenge, but it cannot add headers to CONNECT.
         return _isChallenged && _options.ConnectHeaders.Count == 0;
     }

@@ -112,9 +112,8 @@ internal static class AdminTls
             var pem = options.CertPem.Length > 0 ? options.CertPem : PemFile.Read(options.CertFile);
             var key = options.KeyPem.IsEmpty ? PemFile.Read(options.KeyFile) : options.KeyPem.Reveal();
             var authorities = Authorities(options);
-            // Accept any extended key usage, because senders often present their server certificate as a client
-            // certificate.
-            var trust = new CertificateTrust(authorities.Count > 0 ? authorities : null, purpose: null);
+            var trust = new CertificateTrust(
+                authorities.Count > 0 ? authorities : null, CertificateTrust.ClientPurpose);
             return new Material(CertificateChain.Of(pem, key), trust);
         }
         catch (CryptographicException unusable)

@@ -13,21 +13,14 @@ public sealed class NameConstraintsTests
     [InlineData(".logs.test", "eu.logs.test", true)]
     [InlineData(".logs.test", "logs.test", false)]
     [InlineData("", "loki", true)]
-    [InlineData("127.16.0.0/12", "127.31.0.1", true)]
-    [InlineData("127.16.0.0/12", "127.32.0.1", false)]
-    [InlineData("127.16.0.0/12", "::1", false)]
-    [InlineData("::/64", "::1", true)]
-    public void A_subtree_permits_or_excludes_the_hosts_in_it(string subtree, string host, bool isInside)
+    [InlineData("127.0.0.0/8", "loki", false)]
+    public void A_subtree_excludes_the_hosts_in_it(string subtree, string host, bool isInside)
     {
-        Assert.Equal(isInside, NameConstraints.Allow(CompanyCertificates.EncodeConstraints([subtree], []), host));
-        Assert.Equal(!isInside, NameConstraints.Allow(CompanyCertificates.EncodeConstraints([], [subtree]), host));
+        Assert.Equal(isInside, NameConstraints.Exclude(CompanyCertificates.EncodeConstraints([], [subtree]), host));
+        Assert.Equal(isInside, NameConstraints.Exclude(
+            CompanyCertificates.EncodeConstraints(["test"], ["other.test", subtree]), host));
+        Assert.False(NameConstraints.Exclude(CompanyCertificates.EncodeConstraints([subtree], []), host));
     }
-
-    [Theory]
-    [InlineData("logs.test", "127.0.0.1")]
-    [InlineData("127.0.0.0/8", "loki")]
-    public void Names_and_addresses_are_constrained_separately(string subtree, string host) =>
-        Assert.True(NameConstraints.Allow(CompanyCertificates.EncodeConstraints([subtree], []), host));
 
     [Fact]
     public void A_damaged_extension_never_throws_and_a_cut_one_allows_nothing()
@@ -37,11 +30,11 @@ public sealed class NameConstraintsTests
             var random = new Random(seed);
             var extension = CompanyCertificates.EncodeConstraints(["logs.test", "127.0.0.0/8"], ["eu.logs.test"]);
             var host = seed % 2 == 0 ? "logs.test" : "127.0.0.1";
-            Assert.False(NameConstraints.Allow(extension[..random.Next(extension.Length)], host), $"seed {seed}");
+            Assert.True(NameConstraints.Exclude(extension[..random.Next(extension.Length)], host), $"seed {seed}");
 
             extension[random.Next(extension.Length)] = (byte)random.Next(256);
 
-            Assert.True(Record.Exception(() => NameConstraints.Allow(extension, host)) is null, $"seed {seed}");
+            Assert.True(Record.Exception(() => NameConstraints.Exclude(extension, host)) is null, $"seed {seed}");
         }
     }
 }

@@ -99,8 +99,7 @@ public sealed class ClientArgumentTests : IAsyncLifetime
     [Theory]
     [InlineData("", "GET http://localhost")]
     [InlineData("no_proxy = \"localhost\"", null)]
-    [InlineData("proxy_connect_header = {\"X-Zone\" = [local.file.secret.content, \"b\"]}",
-        "\r\nX-Zone: s3\r\nX-Zone: b\r\n\r\n")]
+    [InlineData("proxy_connect_header = {\"X-Zone\" = [\"b\"]}", "GET http://localhost")]
     public async Task The_proxy_sees_what_is_meant_for_it(string client, string? seen)
     {
         await using var proxy = new ProxyTests.LoopbackProxy();
@@ -109,6 +108,22 @@ public sealed class ClientArgumentTests : IAsyncLifetime
 
         if (seen is null) Assert.Empty(proxy.Heads);
         else Assert.Contains(seen, Assert.Single(proxy.Heads), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_request_for_a_tunnel_has_the_configured_headers()
+    {
+        await using var proxy = new ProxyTests.LoopbackProxy();
+        await using var secure = await LoopbackServer.StartAsync(
+            AnswerAsync, https => https.ServerCertificate = TlsTests.SelfSigned());
+
+        await _graph.LoadAsync(Remote($"{secure.Url}", $$"""
+            proxy_url            = "{{proxy.Url()}}"
+            proxy_connect_header = {"X-Zone" = [local.file.secret.content, "b"]}
+            tls_config { insecure_skip_verify = true }
+            """));
+
+        Assert.Contains("\r\nX-Zone: s3\r\nX-Zone: b\r\n\r\n", Assert.Single(proxy.Heads), StringComparison.Ordinal);
     }
 
     [Fact]

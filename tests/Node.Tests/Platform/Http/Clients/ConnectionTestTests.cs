@@ -13,7 +13,7 @@ public sealed class ConnectionTestTests
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
 
-        await ConnectionTest.RunAsync(new($"http://{server.LocalEndpoint}/hook"), new(), TimeProvider.System, default);
+        await ConnectionTest.RunAsync(new($"http://{server.LocalEndpoint}/hook"), new(), default);
 
         using var accepted = await server.AcceptSocketAsync().WaitAsync(Signals.Patience);
         Assert.Equal(0, await accepted.ReceiveAsync(new byte[1]).WaitAsync(Signals.Patience));
@@ -21,5 +21,5 @@ public sealed class ConnectionTestTests
 
     [Fact]
     public Task A_closed_port_fails() => Assert.ThrowsAsync<HttpRequestException>(() =>
-        ConnectionTest.RunAsync(new($"http://127.0.0.1:{LoopbackPort.Pick()}"), new(), TimeProvider.System, default));
+        ConnectionTest.RunAsync(new($"http://127.0.0.1:{LoopbackPort.Pick()}"), new(), default));
 }

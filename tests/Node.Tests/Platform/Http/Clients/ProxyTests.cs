@@ -101,7 +101,7 @@ public sealed class ProxyTests
 
         Assert.Equal([true, true], proxy.Heads.Select(head => head.Contains("Proxy-Authorization: Basic ")));
         Assert.Equal(0, Assert.Single(secure.Seen).Headers.ProxyAuthorization.Count);
-        Assert.Equal(name.Length == 0, Assert.Single(plain.Seen).Headers.ContainsKey("Proxy-Authorization"));
+        Assert.True(Assert.Single(plain.Seen).Headers.ContainsKey("Proxy-Authorization"));
     }
 
     [Theory]

@@ -69,54 +69,53 @@ public sealed class TransportTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, "localhost")]
-    [InlineData(true, "logs.test")]
-    public async Task A_Host_header_that_the_server_does_not_know_gives_way(bool isOpenTelemetry, string host)
+    [InlineData(false, "", "localhost", "localhost")]
+    [InlineData(true, "", "localhost", "logs.test")]
+    [InlineData(false, "logs.test", "logs.test", "logs.test")]
+    public async Task A_Host_header_never_chooses_the_TLS_name(
+        bool isOpenTelemetry, string serverName, string tlsName, string host)
     {
         List<string?> asked = [];
         await using var server = await StartAsync(name =>
         {
             asked.Add(name);
-            return "plain";
+            return name == "logs.test" ? "named" : "plain";
         });
-        using var client = CreateWithHost(isOpenTelemetry);
+        using var client = CreateWithHost(isOpenTelemetry, serverName);
 
         await client.GetStringAsync(server.Url);
-        await client.GetStringAsync(server.Url);
 
-        Assert.Equal(["logs.test", "localhost", "logs.test", "localhost", "localhost"], asked);
-        Assert.Equal([host, host], server.Seen.Select(request => $"{request.Headers.Host}".Split(':')[0]));
-    }
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public async Task An_outage_at_the_start_sends_nothing_to_another_virtual_host(int failures)
-    {
-        await using var server = await StartAsync(
-            name => failures-- > 0 ? throw new IOException("reloading") : name == "logs.test" ? "named" : "plain");
-        using var client = CreateWithHost(isOpenTelemetry: false);
-
-        await Record.ExceptionAsync(() => client.GetStringAsync(server.Url));
-        await client.GetStringAsync(server.Url);
-
-        Assert.All(server.Seen, request => Assert.Equal("logs.test", $"{request.Headers.Host}"));
+        Assert.Equal(tlsName, Assert.Single(asked));
+        Assert.Equal(host, Assert.Single(server.Seen).Headers.Host.ToString().Split(':')[0]);
     }
 
     [Fact]
-    public async Task A_Host_header_is_tried_again_later()
+    public async Task A_certificate_for_the_Host_header_alone_fails_after_one_handshake()
     {
-        var certificate = "plain";
-        await using var server = await StartAsync(name => name == "logs.test" ? certificate : "plain");
-        using var client = CreateWithHost(isOpenTelemetry: false);
+        var handshakes = 0;
+        await using var server = await StartAsync(_ =>
+        {
+            handshakes++;
+            return "named";
+        });
+        using var client = CreateWithHost(isOpenTelemetry: false, serverName: "");
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() => client.GetStringAsync(server.Url));
+
+        Assert.Equal(("endpoint.tls", 1), (RequestFailures.Classify(failure).Code, handshakes));
+        Assert.Empty(server.Seen);
+    }
+
+    [Fact]
+    public async Task A_Host_header_is_sent_over_plain_HTTP()
+    {
+        await using var server = await LoopbackServer.StartAsync();
+        using var client = Create(new());
+        client.DefaultRequestHeaders.Host = "logs.test";
+
         await client.GetStringAsync(server.Url);
 
-        certificate = "named";
-        _time.Advance(TimeSpan.FromMinutes(1));
-        await client.GetStringAsync(server.Url);
-
-        Assert.Equal("logs.test", $"{server.Seen.Last().Headers.Host}");
+        Assert.Equal("logs.test", Assert.Single(server.Seen).Headers.Host);
     }
 
     [Fact]
@@ -125,22 +124,9 @@ public sealed class TransportTests : IDisposable
         await using var server = await StartAsync(_ => "named");
         var tls = new TlsOptions { CaFile = $"{_folder}/root.crt", ServerName = "logs.test" };
 
-        await ConnectionTest.RunAsync(server.Url, new() { Tls = tls }, TimeProvider.System, default);
+        await ConnectionTest.RunAsync(server.Url, new() { Tls = tls }, default);
 
         Assert.Empty(server.Seen);
-    }
-
-    [Fact]
-    public async Task A_Host_header_that_has_worked_is_not_given_up()
-    {
-        var certificate = "named";
-        await using var server = await StartAsync(_ => certificate);
-        using var client = CreateWithHost(isOpenTelemetry: false);
-        await client.GetStringAsync(server.Url);
-
-        certificate = "plain";
-
-        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetStringAsync(server.Url));
     }
 
     [Fact]
@@ -192,11 +178,11 @@ public sealed class TransportTests : IDisposable
 
     private HttpClient Create(HttpClientOptions options) => HttpClients.Create(options, _time);
 
-    private HttpClient CreateWithHost(bool isOpenTelemetry)
+    private HttpClient CreateWithHost(bool isOpenTelemetry, string serverName)
     {
         var client = Create(new()
         {
-            Tls = new() { CaFile = $"{_folder}/root.crt" },
+            Tls = new() { CaFile = $"{_folder}/root.crt", ServerName = serverName },
             Connections = new() { AreUsedOnce = true },
             EnableHttp2 = false,
             AlwaysSendsHost = isOpenTelemetry,
