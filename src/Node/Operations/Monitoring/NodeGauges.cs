@@ -63,7 +63,7 @@ internal sealed class NodeGauges
     // /proc/net/dev has two heading lines, then rows such as "eth0: 1500 10 0 0 0 0 0 0 900 8 0 0 0 0 0 0".
     private void CollectTraffic()
     {
-        var interfaces = File.ReadLines("/proc/net/dev").Skip(2)
+        var interfaces = File.ReadLines("/proc/self/net/dev").Skip(2) // ProcSubset=pid hides /proc/net
             .Select(line => line[(line.IndexOf(':') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList();
         _received.Set(interfaces.Sum(columns => double.Parse(columns[0], CultureInfo.InvariantCulture)));
         _transmitted.Set(interfaces.Sum(columns => double.Parse(columns[8], CultureInfo.InvariantCulture)));
