@@ -34,7 +34,7 @@ files=$work/files/root
 mkdir -p "$files" "$work/root"
 cp "$package" "$files/weir.deb"
 cp -r "$here"/tests/* "$files"
-trials="sandbox settings service server takeover notify finish units remedies"
+trials="sandbox settings service server users takeover notify finish units remedies"
 writer=$(dirname "$package")/weir-writer_${package##*/weir_}
 if [ -e "$writer" ]; then cp "$writer" "$files/weir-writer.deb"; trials+=" fleet"; fi
 if [ -n "${FORMER:-}" ]; then cp "$FORMER" "$files/weir-former.deb"; trials+=" upgrade"; fi

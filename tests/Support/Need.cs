@@ -8,6 +8,7 @@ public enum Need
     BlackboxExporter,
     Caddy,
     Chromium,
+    Curl,
     Docker,
     Docker26,
     Faketime,

@@ -30,6 +30,7 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.Alertmanager => Package("prometheus-alertmanager", "prometheus-alertmanager"),
         Need.Caddy => Package("caddy", "caddy"),
         Need.Chromium => Package("chromium", "/usr/bin/chromium"),
+        Need.Curl => Package("curl", "curl"),
         Need.Docker => FindLacking(Need.Root) ?? Package("docker.io", "dockerd") ?? Package("busybox-static", "busybox")
             ?? Package("curl", "curl"),
         Need.Docker26 => FindLacking(Need.Docker) ?? (Path.Exists(Environment.GetEnvironmentVariable("WEIR_DOCKER_26"))

@@ -77,5 +77,5 @@ internal sealed class DestinationsFeature : Feature
     }
 
     private static LokiServerOptions Authorize(LokiServerOptions server, HttpClientOptions http, AdminAccess? access) =>
-        access is null ? server : OwnStore.Authorize(server, http.Proxy, access.Listeners, access.OwnToken);
+        access is null ? server : OwnStore.Authorize(server, http.Proxy, access.Listeners, access.OwnStoreToken);
 }

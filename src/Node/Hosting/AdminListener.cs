@@ -41,7 +41,8 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         var options = early?.FindBlock<HttpBlockOptions>("http") ?? new HttpBlockOptions { Tls = early?.AdminTls };
         var token = AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable));
         var isPublic = !IPAddress.IsLoopback(address);
-        var needsStoredToken = settings.Dialect != Dialect.Weir && isPublic && !token.IsSet;
+        var needsStoredToken = !token.IsSet && (!isPublic || settings.Dialect != Dialect.Weir);
+        if (needsStoredToken) Directory.CreateDirectory(settings.SpoolPath); // private, by the process's umask
         return new AdminAccess(options, token, isPublic, time)
         {
             Hosts = new AllowedHosts(address, settings.AllowedHosts),

@@ -53,6 +53,9 @@ public sealed class PageTrial : IAsyncLifetime
         return node;
     }
 
+    public string ReadGeneratedToken(WeirProcess node) =>
+        File.ReadAllText(Path.Combine(_folder, $"data{_nodes.IndexOf(node)}", "spool", "ui-token-1")).Trim();
+
     /// <summary>A line for each source.</summary>
     public void Write()
     {

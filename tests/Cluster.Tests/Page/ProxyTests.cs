@@ -37,7 +37,7 @@ public sealed class ProxyTests(PageTrial trial) : IClassFixture<PageTrial>, IAsy
     public async Task Every_screen_works_behind_nginx(string path, string prefix, bool isBareAndStrips)
     {
         var node = await trial.StartAsync(AllowedHost, $"--server.http.ui-path-prefix={prefix}");
-        var site = Recipe.Replace("location / ", $"location {path} ");
+        var site = Recipe.Replace("location / ", $"location {path} ").Replace("TOKEN", trial.ReadGeneratedToken(node));
         if (isBareAndStrips) site = site.Replace("include", "#").Replace(":12345;", ":12345/;");
         await using var proxy = new ReverseProxy();
         await proxy.StartNginxAsync(site, (await node.AddressAsync()).Port);
@@ -55,8 +55,9 @@ public sealed class ProxyTests(PageTrial trial) : IClassFixture<PageTrial>, IAsy
     {
         var node = await trial.StartAsync(AllowedHost);
         await using var proxy = new ReverseProxy();
+        var site = Guide.ReadBlocks(ReverseProxy.GuidePage, "Caddy", "caddyfile")[0];
         await proxy.StartCaddyAsync(
-            Guide.ReadBlocks(ReverseProxy.GuidePage, "Caddy", "caddyfile")[0], (await node.AddressAsync()).Port);
+            site.Replace("TOKEN", trial.ReadGeneratedToken(node)), (await node.AddressAsync()).Port);
 
         await UseEveryScreenAsync(proxy, "/");
         await node.KillAsync();
@@ -67,9 +68,10 @@ public sealed class ProxyTests(PageTrial trial) : IClassFixture<PageTrial>, IAsy
     {
         var address = await trial.Node.AddressAsync();
         await using var proxy = new ReverseProxy();
-        await proxy.StartNginxAsync("""
+        await proxy.StartNginxAsync($$"""
             server {
                 listen 443;
+                proxy_set_header Authorization "Bearer {{trial.ReadGeneratedToken(trial.Node)}}";
                 location /bare/  { proxy_pass http://127.0.0.1:12345/; }
                 location /named/ { proxy_pass http://127.0.0.1:12345/; include /etc/nginx/proxy_params; }
                 location /kept/  { proxy_pass http://127.0.0.1:12345; }
@@ -92,14 +94,37 @@ public sealed class ProxyTests(PageTrial trial) : IClassFixture<PageTrial>, IAsy
     }
 
     [Fact]
+    public async Task A_proxy_of_the_nodes_own_user_leads_to_the_login_page_or_else_to_a_warning()
+    {
+        await using var proxy = new ReverseProxy();
+        await proxy.StartNginxAsync("""
+            server {
+                listen 443;
+                location /plain/  { proxy_pass http://127.0.0.1:12345/; }
+                location /hidden/ { proxy_pass http://127.0.0.1:12345/; proxy_http_version 1.1; }
+            }
+            """, (await trial.Node.AddressAsync()).Port);
+
+        await _page.GotoAsync($"http://{proxy.Authority}/plain/");
+        await Expect(_page.Locator(".locked")).ToContainTextAsync("reverse proxy");
+        await Expect(_page.Locator(".locked")).ToContainTextAsync("spool/ui-token-1");
+        await _page.GetByLabel("Token").FillAsync(trial.ReadGeneratedToken(trial.Node));
+        await _page.Keyboard.PressAsync("Enter");
+        await Expect(_page.Locator(".river")).ToBeVisibleAsync();
+
+        await _page.GotoAsync($"http://{proxy.Authority}/hidden/");
+        await Expect(_page.Locator(".open-access")).ToBeVisibleAsync();
+    }
+
+    [Fact]
     public async Task A_password_and_a_token_work_together_until_the_user_signs_out()
     {
         var file = Path.ChangeExtension(trial.Configuration, "token");
         await File.WriteAllTextAsync(file, Token);
         var node = await trial.StartAsync("--server.http.token-file", file, "--server.http.ui-path-prefix=weir/");
         await using var proxy = new ReverseProxy();
-        await proxy.StartNginxAsync(
-            Recipe.Replace(" ssl;", ";").Replace("location / ", "location /weir/ "), (await node.AddressAsync()).Port);
+        var site = Recipe.Replace(" ssl;", ";").Replace("location / ", "location /weir/ ");
+        await proxy.StartNginxAsync(site.Replace("proxy_set_header", "#"), (await node.AddressAsync()).Port);
         var root = $"http://{proxy.Authority}/weir/";
 
         // The password is given once, so the test fails if the browser discards it.
@@ -133,7 +158,8 @@ public sealed class ProxyTests(PageTrial trial) : IClassFixture<PageTrial>, IAsy
         var root = $"https://{proxy.Authority}{path.TrimEnd('/')}/";
         var failed = new ConcurrentQueue<string>();
         await _page.GotoAsync($"https://{ReverseProxy.Credentials}@{proxy.Authority}{path}");
-        await Expect(_page.Locator(".open-access")).ToBeVisibleAsync();
+        await Expect(_page.Locator(".river")).ToBeVisibleAsync();
+        await Expect(_page.Locator(".open-access")).ToHaveCountAsync(0);
         _page.Response += (_, answer) =>
         {
             if (answer.Status is 401 or 403 or 404) failed.Enqueue($"{answer.Status} {answer.Url}");

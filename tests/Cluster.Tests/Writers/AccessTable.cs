@@ -10,6 +10,9 @@ internal enum Roles
 
     // By certificate.
     Host = 128, RevokedHost = 256, Writer = 512, RotatedOut = 1024,
+
+    // Another local user, without a token, at a node that listens on loopback and has no token configured.
+    Stranger = 2048,
 }
 
 /// <summary>Who may call each route of the admin endpoint, and each gRPC method of a writer.</summary>
@@ -18,7 +21,7 @@ internal static class AccessTable
     private const Roles Control = Roles.NodeToken | Roles.Operator;
     private const Roles View = Control | Roles.Reader;
     private const Roles Logs = View | Roles.TenantReader;
-    private const Roles Public = Logs | Roles.Anonymous | Roles.JoinToken;
+    private const Roles Public = Logs | Roles.Anonymous | Roles.JoinToken | Roles.Stranger;
 
     /// <summary>A pattern without a method accepts any.</summary>
     public static readonly (string Method, string Pattern, Roles Allowed)[] Routes =
@@ -30,7 +33,8 @@ internal static class AccessTable
         .. Rows(Logs, "GET", "/api/v1/", "alerts series services/status"),
         .. Rows(View, "GET", "/api/v1/", "alerts/rules logs/store"),
         .. Rows(Control, "POST", "/api/v1/alerts/", "test silence unsilence"),
-        .. Rows(View, "GET", "/api/v1/", "overview cluster nodes nodes/{id} shards tenants tenants/endpoints hosts"),
+        .. Rows(View | Roles.Stranger, "GET", "/api/v1/", "overview"),
+        .. Rows(View, "GET", "/api/v1/", "cluster nodes nodes/{id} shards tenants tenants/endpoints hosts"),
         .. Rows(View, "GET", "/api/v1/", "destinations ledger audit services deadletters deadletters/{id:long}"),
         .. Rows(Control, "GET", "/api/v1/", "tokens history"),
         .. Rows(View, "GET", "/api/v1/", "cluster/check"),
@@ -46,12 +50,14 @@ internal static class AccessTable
         .. Rows(Control, "POST", "/api/v1/", "deadletters/resend deadletters/discard tenants/{name}/limit"),
         .. Rows(Control, "POST", "/api/v1/", "hosts/{id}/revoke hosts/{id}/forget hosts/forget tokens/{name}/revoke"),
         .. Rows(Control, "", "/api/v1/", "hosts/{**rest} tokens/{**rest} history tenants/{name}/limit"),
-        .. Rows(Roles.NodeToken, "GET HEAD", "/", "metrics targets"),
+        .. Rows(Roles.NodeToken | Roles.Stranger, "GET HEAD", "/", "metrics"),
+        .. Rows(Roles.NodeToken, "GET HEAD", "/", "targets"),
         .. Rows(Roles.NodeToken, "GET", "/", "config service-discovery"),
-        .. Rows(Roles.NodeToken, "GET POST", "/", "-/reload"),
+        .. Rows(Roles.NodeToken | Roles.Stranger, "GET POST", "/", "-/reload"),
         .. Rows(Roles.NodeToken, "GET", "/api/v1/", "actors cardinality components components/{**id} configuration"),
         .. Rows(Roles.NodeToken, "GET", "/api/v1/", "lanes log"),
-        .. Rows(Roles.NodeToken, "POST", "/", "api/v1/xray loki/api/v1/push"),
+        .. Rows(Roles.NodeToken, "POST", "/", "api/v1/xray"),
+        .. Rows(Roles.NodeToken | Roles.Stranger, "POST", "/", "loki/api/v1/push"),
         .. Rows(Roles.NodeToken, "GET", "/api/v0/", "web/components web/components/{**id} web/modules/{**id}"),
         .. Rows(Roles.NodeToken, "GET", "/", "api/v0/component/{**rest}"),
         .. Rows(Roles.NodeToken, "GET", "/prometheus/api/v1/", "rules alerts"),

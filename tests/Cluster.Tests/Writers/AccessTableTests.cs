@@ -51,6 +51,46 @@ public sealed class AccessTableTests(ITestOutputHelper output)
     [Needs(Need.Namespaces)]
     public Task Each_role_reaches_what_the_table_allows_and_nothing_else() => TrialFleet.TryAsync(output, CallAllAsync);
 
+    [Fact]
+    [Needs(Need.Namespaces, Need.Curl)]
+    public Task Another_local_user_reaches_what_the_table_allows_and_nothing_else() =>
+        TrialFleet.TryAsync(output, CallAllAsStrangerAsync);
+
+    private static async Task CallAllAsStrangerAsync(TrialFleet fleet)
+    {
+        var writer = await fleet.AddWriterAsync();
+        writer.Flags.Add("--store.enabled");
+        await writer.StartAsync("cluster", "create");
+        var operatorToken = (await writer.ClusterAsync("token", "--operator")).Expect(0);
+        var readerToken = (await writer.ClusterAsync("token", "--name=reader", "--reader")).Expect(0);
+        var wrong = new List<string>();
+
+        foreach (var (method, pattern, allowed) in AccessTable.Routes)
+        {
+            if (await IsAllowedAsync(method, Regex.Replace(pattern, "{.*?}", "0")) != allowed.HasFlag(Roles.Stranger))
+                wrong.Add($"{method} {pattern}");
+        }
+
+        Assert.True(wrong.Count == 0, $"these differ from the table:\n{string.Join('\n', wrong)}");
+        Assert.True(await IsAllowedAsync("GET", "/api/v1/components", user: 0));
+        Assert.True(await IsAllowedAsync("GET", "/api/v1/components", operatorToken));
+        Assert.True(await IsAllowedAsync("GET", "/api/v1/nodes", readerToken));
+        Assert.False(await IsAllowedAsync("GET", "/api/v1/components", readerToken));
+        Assert.False(await IsAllowedAsync("GET", "/api/v1/components", operatorToken[..^8]));
+
+        async Task<bool> IsAllowedAsync(string method, string path, string token = "", int user = 12346)
+        {
+            string[] verb = method == "HEAD" ? ["-I"] : ["-X", method.Length > 0 ? method : "POST"];
+            var answer = await Machine.RunAsync(
+            [
+                .. writer.Machine.Prefix, "setpriv", $"--reuid={user}", $"--regid={user}", "--clear-groups", "curl",
+                "-s", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}", "-H", $"X-Weir-Token: {token}",
+                .. verb, $"127.0.0.1:{writer.Port}{path}",
+            ]);
+            return answer.Expect(0) is not ("401" or "403" or "429");
+        }
+    }
+
     private static async Task CallAllAsync(TrialFleet fleet)
     {
         var (writer, port) = (await fleet.AddWriterAsync(), LoopbackPort.Pick());

@@ -66,7 +66,14 @@ internal sealed class TokenAccess(
         }
 
         await ready.WaitAsync(context.RequestAborted);
-        await (tokens.Check(id) is { } refusal ? ForbidAsync(context, refusal.Text) : next(context));
+        if (tokens.Check(id) is { } refusal)
+        {
+            await ForbidAsync(context, refusal.Text);
+            return;
+        }
+
+        if (tokens.Find(id)?.Role == TokenRole.Operator) context.Features.Set(new VerifiedOperator());
+        await next(context);
     }
 
     private async Task ReadWhileValidAsync(HttpContext context, RequestDelegate next, TokenRecord token)

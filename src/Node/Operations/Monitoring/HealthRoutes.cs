@@ -32,8 +32,10 @@ internal sealed class HealthRoutes(
 
     private Task HealthyAsync(HttpContext context)
     {
-        var unhealthy = Named(components(), state => state is HealthState.Unhealthy or HealthState.Blocked);
-        var degraded = Named(components(), state => state == HealthState.Degraded);
+        // A component's message can quote a line, such as one that it could not parse.
+        var hasDetails = context.Features.Get<Stranger>() is null;
+        var unhealthy = ListComponents(hasDetails, HealthState.Unhealthy, HealthState.Blocked);
+        var degraded = ListComponents(hasDetails, HealthState.Degraded);
         if (spoolTrouble?.Invoke() is { } trouble) unhealthy.Insert(0, $"spool: {trouble}");
         if (unhealthy.Count > 0)
         {
@@ -49,10 +51,10 @@ internal sealed class HealthRoutes(
     private static Task AnswerAsync(HttpContext context, int status, string? original, string text) =>
         AdminServer.TextAsync(context, status, original is null ? text : $"{original}\n{text}");
 
-    private static List<string> Named(IEnumerable<ComponentState> components, Func<HealthState, bool> which) =>
+    private List<string> ListComponents(bool hasDetails, params HealthState[] states) =>
     [
-        .. components.Where(component => which(component.Health.State))
-            .Select(component => $"{component.Id}: {component.Health.Message}"),
+        .. components().Where(component => states.Contains(component.Health.State))
+            .Select(component => hasDetails ? $"{component.Id}: {component.Health.Message}" : $"{component.Id}"),
     ];
 
     private static string List(string what, List<string> named) =>

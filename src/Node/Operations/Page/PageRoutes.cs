@@ -23,9 +23,6 @@ internal sealed class PageRoutes : IAdminRoutes
     /// can cache those files permanently and revalidate only <c>index.html</c>.</summary>
     private static readonly string Build = typeof(PageRoutes).Module.ModuleVersionId.ToString("N") + "/";
 
-    private static readonly string[] ProxyHeaders =
-        ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"];
-
     public void Map(IEndpointRouteBuilder routes)
     {
         string[] reading = [HttpMethods.Get, HttpMethods.Head];
@@ -94,22 +91,27 @@ internal sealed class PageRoutes : IAdminRoutes
         return content;
     }
 
-    /// <summary>Fills in the placeholders of <c>index.html</c>: the URLs of its files, the access mode, and the host if
-    /// no proxy was detected.</summary>
+    /// <summary>Fills in the placeholders of <c>index.html</c>: the URLs of its files, the access mode and the host.
+    /// </summary>
     private static byte[] FillStart(byte[] start, HttpContext context)
     {
         var request = context.Request;
-        var listener = context.Features.GetRequiredFeature<PageListener>();
         var root = GetRoot(context);
-        var access = RequestCredentials.IsClusterToken(RequestCredentials.GetBearer(request)) ? "assigned"
-            : listener.IsUnrestricted ? "unrestricted" : "restricted";
-        // The web UI detects a proxy by comparing this host with the address in the browser. A plain nginx proxy_pass
-        // adds no proxy header, but it uses HTTP/1.0 and changes Host, and either reveals it.
-        var isForwarded = ProxyHeaders.Any(request.Headers.ContainsKey) || HttpProtocol.IsHttp10(request.Protocol);
-        var directHost = isForwarded ? "" : WebUtility.HtmlEncode(request.Headers.Host.ToString());
+        // A proxy that adds no header passes as its own user. The web UI detects it by comparing this host with the
+        // address in the browser.
+        var directHost = WebUtility.HtmlEncode(request.Headers.Host.ToString());
         return Encoding.UTF8.GetBytes(new StringBuilder(Encoding.UTF8.GetString(start))
-            .Replace("{access}", access).Replace("{host}", directHost)
+            .Replace("{access}", DescribeAccess(context)).Replace("{host}", directHost)
             .Replace($"{PagePaths.Files}/", $"{WebUtility.HtmlEncode(root)}{PagePaths.Files}/{Build}").ToString());
+    }
+
+    private static string DescribeAccess(HttpContext context)
+    {
+        var bearer = RequestCredentials.GetBearer(context.Request);
+        if (RequestCredentials.IsClusterToken(bearer)) return "assigned";
+        if (context.Features.Get<Stranger>() is not null) return "stranger";
+        var checksOwner = context.Features.GetRequiredFeature<PageListener>().ChecksOwner;
+        return checksOwner && bearer.Length == 0 ? "unrestricted" : "restricted";
     }
 
     private static string TypeOf(string file) => Path.GetExtension(file) switch

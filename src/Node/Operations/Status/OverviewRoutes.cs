@@ -27,8 +27,11 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     private long _askedAt;
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(NodeAnswers.OverviewPath, async context =>
-        await AdminServer.JsonAsync(
-            context, await ReadAsync(LinesKeptFor).WaitAsync(context.RequestAborted), JsonText.PageAnswers));
+    {
+        var overview = await ReadAsync(LinesKeptFor).WaitAsync(context.RequestAborted);
+        if (context.Features.Get<Stranger>() is not null) overview = StrangerOverview.Create(overview);
+        await AdminServer.JsonAsync(context, overview, JsonText.PageAnswers);
+    });
 
     /// <param name="linesKeptFor">How old the nodes' ledgers may be.</param>
     public async Task<ClusterOverview> ReadAsync(TimeSpan linesKeptFor)

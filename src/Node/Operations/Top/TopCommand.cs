@@ -22,7 +22,8 @@ internal static class TopCommand
                     $"`weir top` needs a terminal: use {client.Screen.Suggest("weir status")} in scripts");
             }
 
-            await client.GetOverviewAsync(token); // report a wrong address or token before going full-screen
+            // Report a wrong address or token before going full-screen. Every local user may read the overview.
+            await client.GetTextAsync("/api/v1/destinations", token);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(token);
             await RunAsync(client, stop);
             return ExitCodes.Done;

@@ -43,14 +43,15 @@ internal static class FleetServerProcess
                 throw new IOException(
                     $"the folder {settings.Folder} does not exist: create it and add a default.alloy");
             var isPublic = !IPAddress.IsLoopback(settings.Address.Address);
-            var access = new AdminAccess(
-                new HttpBlockOptions { Tls = settings.Tls },
-                AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable)),
-                isPublic, time);
-            if (access.IsShut)
+            var token = AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable));
+            if (isPublic && !token.IsSet)
                 throw new IOException($"{settings.Address} is reachable from other hosts: set --server.http.token-file "
                     + $"or {AdminToken.Variable}");
             var versions = new VersionFolder(settings.StoragePath);
+            var access = new AdminAccess(new HttpBlockOptions { Tls = settings.Tls }, token, isPublic, time)
+            {
+                StoredToken = token.IsSet ? null : StoredToken.Open(settings.StoragePath, OwnContainerId.Read(), log),
+            };
             var fleet = new FleetService(
                 new Rollout(versions.ReadState(), settings.Settles, settings.Together), versions, time);
             var reader = new ConfigurationReader(
@@ -60,6 +61,7 @@ internal static class FleetServerProcess
             watch.Look(); // so that the first requests already find the files
             await using var server = new AdminServer(settings.Address, access, LineMax);
             await server.StartAsync([new CollectorRoutes(fleet), new RolloutRoutes(fleet)], stop.Token);
+            using var localToken = LocalTokenFile.Create(server.Address, access, log);
             log.Write(LogSeverity.Info, Part, "listening",
                 new LogField("address", server.Address), new LogField("folder", settings.Folder));
             await watch.RunAsync(stop.Token);

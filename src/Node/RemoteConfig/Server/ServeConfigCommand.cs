@@ -47,7 +47,8 @@ internal static class ServeConfigCommand
         private readonly Option<string?> _token = new("--server.http.token-file")
         {
             Description = "File with the bearer token for nodes and operators. Default: the token in "
-                + $"{AdminToken.Variable}. Required unless the address is loopback.",
+                + $"{AdminToken.Variable}. Required unless the address is loopback, where root, the server's own user "
+                + "and administrators need none.",
         };
 
         private readonly Option<string> _certificate = new("--server.http.tls-cert-file")

@@ -18,7 +18,9 @@ import { Services } from './screens/services.js';
 import { Tail } from './screens/tail.js';
 import { Tenants } from './screens/tenants.js';
 import { XRay } from './screens/xray.js';
-import { getToken, hasClusterToken, isOpenBehindProxy, isTokenAssigned, signIn, signOut } from './session.js';
+import {
+  getToken, hasClusterToken, isOpenBehindProxy, isStranger, isTokenAssigned, signIn, signOut,
+} from './session.js';
 import { StaleWarning } from './stale.js';
 
 const screens = [
@@ -144,6 +146,7 @@ function Locked({ reason, unlock }) {
       <p class="brand"><${Logo} /></p>
       <form onSubmit=${submit}>
         <h1>This node requires a token</h1>
+        ${isStranger && html`<p>Only the administrators of its host need none, and only without a reverse proxy.</p>`}
         ${reason.isGenerated ? html`<${GeneratedToken} command=${reason.command} />`
           : html`<p>Enter the token from <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`}
         <p>In a fleet, an operator or reader token works too.</p>

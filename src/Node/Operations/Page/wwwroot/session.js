@@ -11,6 +11,9 @@ const { access, directHost } = document.documentElement.dataset;
 /** A proxy adds an operator or reader token to each request. */
 export const isTokenAssigned = access === 'assigned';
 
+/** The node listens on loopback without a configured token, and does not trust the owner of this connection. */
+export const isStranger = access === 'stranger';
+
 /** A node without a token listens on loopback, so any other name leads to a proxy. An SSH tunnel keeps Host. */
 export const isOpenBehindProxy = access === 'unrestricted'
   && (directHost !== location.host || !/^(127\.[\d.]+|\[::1]|(.*\.)?localhost)$/.test(location.hostname));

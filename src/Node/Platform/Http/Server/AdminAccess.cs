@@ -13,9 +13,10 @@ namespace Weir.Node.Platform.Http.Server;
 /// <remarks>If the <c>http</c> block has a user name and password, they protect the configured paths, and the token is
 /// accepted there too. Otherwise, once a token is set or the address is not loopback, everything except the health
 /// probes and the web UI's files needs the token. <see cref="MetricsArePublic"/>, <see cref="TargetsArePublic"/> and
-/// <see cref="AllowsSidecarReload"/> each exempt one more path. Requests from foreign web pages are rejected: see
-/// <see cref="AllowedHosts"/> and <see cref="RequestOrigin"/>. Such pages do not know the token, so a request that
-/// carries it skips those checks.</remarks>
+/// <see cref="AllowsSidecarReload"/> each exempt one more path. On loopback without a token or password,
+/// <see cref="LocalCallers"/> decides, and strangers reach only the routes that show no lines. Requests from foreign
+/// web pages are rejected: see <see cref="AllowedHosts"/> and <see cref="RequestOrigin"/>. Such pages do not know the
+/// token, so a request that carries it skips those checks.</remarks>
 /// <param name="isPublic">The address is not loopback.</param>
 public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool isPublic, TimeProvider time)
 {
@@ -41,11 +42,15 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
 
     private const string ApiPrefix = "/api/";
 
+    private const string OverviewPath = "/api/v1/overview";
+    private const string PushPath = "/loki/api/v1/push";
+
     private const int LoggedCharactersMax = 200;
 
     private readonly RequestRate _logged = new(perSecond: 1.0 / 60, burst: 5, time);
-    private readonly RequestRate _sidecarReloads = new(perSecond: 1, burst: 10, time);
+    private readonly RequestRate _anonymousReloads = new(perSecond: 1, burst: 10, time);
     private readonly RequestRate _api = new(perSecond: 50, burst: 200, time);
+    private readonly RequestRate _strangersApi = new(perSecond: 10, burst: 100, time);
     private readonly RequestRate _refusals = new(perSecond: 5, burst: 50, time);
     private readonly HttpTlsOptions? _tls = options.Tls;
     private volatile HttpBlockOptions _options = options;
@@ -60,6 +65,10 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     private enum Caller : byte
     {
         Unknown, HasPassword, HasToken,
+
+        /// <summary>Has full access to a listener on loopback without configured credentials. The checks against
+        /// foreign web pages still apply, because a browser or its proxy proves this without the user's help.</summary>
+        Local,
     }
 
     public AllowedHosts Hosts { get; init; } = new(IPAddress.Loopback);
@@ -80,8 +89,11 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// Alloy's Helm chart sends it.</summary>
     internal bool AllowsSidecarReload { get; init; }
 
-    /// <summary>The generated token for the web UI. It is accepted only while <see cref="IsShut"/> is true.</summary>
+    /// <summary>The generated token. It is accepted only while no token or password is configured.
+    /// </summary>
     internal StoredToken? StoredToken { get; init; }
+
+    internal LocalCallers LocalCallers { get; init; } = LocalCallers.OfProcess;
 
     /// <summary>The text that tells a rejected caller how to get access while <see cref="IsShut"/> is true.</summary>
     internal string ShutAdvice => StoredToken is null ? ShutText
@@ -90,8 +102,9 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>The <c>external_url</c> of the <c>alerting</c> block.</summary>
     internal Uri? ExternalUrl { get; set; }
 
-    /// <summary>Neither a token nor a password is required.</summary>
-    internal bool IsUnrestricted => !NeedsToken && _options.Auth?.Basic is null;
+    /// <summary>Whether the listener is on loopback without a token or password, so that the owner of a connection
+    /// decides about its access.</summary>
+    internal bool ChecksOwner => !NeedsToken && _options.Auth?.Basic is null;
 
     public bool UsesTls => _tls is not null;
 
@@ -99,6 +112,10 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
 
     /// <summary>The token for the node's requests to itself; null if they need none.</summary>
     public string? OwnToken => NeedsToken ? token.Own : null;
+
+    /// <summary>The token for the node's requests to its own store. It also sends one where the owner of the
+    /// connection decides, because the kernel may name none.</summary>
+    internal string? OwnStoreToken => ChecksOwner ? token.Own : OwnToken;
 
     /// <summary>The node's own token, which commands run by root use. It is also accepted in place of the <c>http</c>
     /// block's password.</summary>
@@ -144,12 +161,16 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     public Task CheckAsync(HttpContext context, RequestDelegate next)
     {
         var request = context.Request;
-        var caller = CallerOf(request);
-        var isSidecar = caller == Caller.Unknown && IsSidecarReload(context);
-        if (caller == Caller.Unknown && !isSidecar && NeedsCredentials(request.Path)) return ChallengeAsync(context);
+        var caller = Identify(context);
+        var isStranger = caller == Caller.Unknown && ChecksOwner;
+        var isAnonymousReload = isStranger ? IsPath(request.Path, ProbePaths.Reload)
+            : caller == Caller.Unknown && IsSidecarReload(context);
+        var needsCredentials = isStranger ? !IsOpenToStrangers(request) : NeedsCredentials(request.Path);
+        if (caller == Caller.Unknown && !isAnonymousReload && needsCredentials) return ChallengeAsync(context);
+        if (isStranger) context.Features.Set(new Stranger());
         var isPage = PagePaths.Contains(request.Path);
         var acceptsAnyHost = isPage ? NeedsToken : isPublic && IsOpen(request.Path);
-        if (caller == Caller.Unknown && !acceptsAnyHost
+        if (caller is Caller.Unknown or Caller.Local && !acceptsAnyHost
             && !Hosts.Contains(request.Host, context.Connection.LocalIpAddress))
         {
             // A supervisor or proxy sends its health probes to whatever name it has for the node. So answer them under
@@ -164,16 +185,17 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         if (caller != Caller.HasToken && !isPage && ExplainOrigin(request) is { } mismatch)
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "origin", $"forbidden: {mismatch}");
 
-        if (isSidecar)
+        if (isAnonymousReload)
         {
-            return _sidecarReloads.TryTake()
+            return _anonymousReloads.TryTake()
                 ? AnswerWithStatusAloneAsync(context, next, "the reload failed; see the node's log")
                 : TooManyAsync(context);
         }
 
         if (!request.Path.StartsWithSegments(ApiPrefix.TrimEnd('/'), StringComparison.OrdinalIgnoreCase))
             return next(context);
-        if (!_api.TryTake()) return TooManyAsync(context);
+        var rate = isStranger ? _strangersApi : _api; // strangers must not use up the operators' requests
+        if (!rate.TryTake()) return TooManyAsync(context);
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
             body.MaxRequestBodySize = ApiBodyMax;
         return next(context);
@@ -225,10 +247,32 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         && context.Request.Path == ProbePaths.Reload
         && context.Connection.RemoteIpAddress is { } client && IPAddress.IsLoopback(client);
 
-    private Caller CallerOf(HttpRequest request) =>
-        token.IsCarriedBy(request) || (IsShut && StoredToken?.IsCarriedBy(request) == true) ? Caller.HasToken
-        : _options.Auth?.Basic is { } basic && RequestCredentials.IsPassword(request, basic) ? Caller.HasPassword
-        : Caller.Unknown;
+    private Caller Identify(HttpContext context)
+    {
+        var caller = CallerOf(context.Request);
+        if (caller != Caller.Unknown || !ChecksOwner) return caller;
+        var isTrusted = context.Features.Get<VerifiedOperator>() is not null || LocalCallers.Admit(context);
+        return isTrusted ? Caller.Local : Caller.Unknown;
+    }
+
+    /// <summary>Identifies the caller by the request's credentials alone.</summary>
+    private Caller CallerOf(HttpRequest request)
+    {
+        if (token.IsCarriedBy(request)) return Caller.HasToken;
+        if (_options.Auth?.Basic is { } basic)
+            return RequestCredentials.IsPassword(request, basic) ? Caller.HasPassword : Caller.Unknown;
+        if (token.IsSet || StoredToken?.IsCarriedBy(request) != true) return Caller.Unknown;
+        return isPublic ? Caller.HasToken : Caller.Local;
+    }
+
+    /// <summary>Whether every local user may send the request, because its response quotes no lines, and it cannot
+    /// stop their delivery. A reload is open too, but has its own limits.</summary>
+    private bool IsOpenToStrangers(HttpRequest request)
+    {
+        var path = request.Path;
+        if (HttpMethods.IsPost(request.Method) && IsPath(path, PushPath)) return true;
+        return IsOpen(path) || IsMetrics(path) || IsPath(path, OverviewPath) || PagePaths.Contains(path);
+    }
 
     private bool NeedsCredentials(PathString path)
     {
@@ -248,10 +292,12 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     {
         var isBasic = _options.Auth?.Basic is not null;
         context.Response.Headers.WWWAuthenticate = isBasic ? "Basic realm=\"weir\"" : "Bearer realm=\"weir\"";
-        if (IsShut) context.Response.Headers[TokenHeader] = "generated";
-        if (IsShut && StoredToken is not null)
+        var isGenerated = IsShut || ChecksOwner;
+        if (isGenerated) context.Response.Headers[TokenHeader] = "generated";
+        if (isGenerated && StoredToken is not null)
             context.Response.Headers[CommandHeader] = Uri.EscapeDataString(StoredToken.Command);
         var text = IsShut ? $"unauthorized: {ShutAdvice}"
+            : ChecksOwner ? $"unauthorized: {LocalCallers.Explain(context.Request)}: {AdviseStranger(context.Request)}"
             : isBasic ? "unauthorized: this path needs the user name and password of the http block, or the token"
             : "unauthorized: send the node's token, Authorization: Bearer …";
         // Respond with 403 if the token came in its own header. After a 401, a browser would discard the password of a
@@ -260,6 +306,14 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         var status = keepsPassword ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized;
         return RefuseAsync(context, status, "credentials",
             IsMetrics(context.Request.Path) ? text + MetricsHint : text);
+    }
+
+    private string AdviseStranger(HttpRequest request)
+    {
+        var remedy = StoredToken is null ? $"start Weir with a token in {AdminToken.Variable}, and send it"
+            : $"send the token that `{StoredToken.Command}` prints";
+        return LocalCallers.IsForwarded(request) ? $"{remedy}, as Authorization: Bearer …"
+            : $"run the command with sudo, or {remedy}, in {AdminToken.Variable} or as Authorization: Bearer …";
     }
 
     private Task RefuseAsync(HttpContext context, int status, string reason, string text)
@@ -291,8 +345,9 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     private static bool IsProbe(PathString path) =>
         ProbePaths.All.Any(probe => path.Equals(probe, StringComparison.OrdinalIgnoreCase));
 
-    private static bool IsMetrics(PathString path) =>
-        path.Equals(ProbePaths.Metrics, StringComparison.OrdinalIgnoreCase);
+    private static bool IsMetrics(PathString path) => IsPath(path, ProbePaths.Metrics);
+
+    private static bool IsPath(PathString path, string route) => path.Equals(route, StringComparison.OrdinalIgnoreCase);
 
     private static bool ChangesState(HttpRequest request) =>
         !HttpMethods.IsGet(request.Method)

@@ -139,7 +139,7 @@ public sealed class AdminServer : IAsyncDisposable
             && request.Path.StartsWithSegments(prefix, StringComparison.OrdinalIgnoreCase, out var rest))
             request.Path = rest.HasValue ? rest : new PathString(PagePaths.Root);
         _access.AdoptTokenHeader(request);
-        if (PagePaths.Contains(request.Path)) context.Features.Set(new PageListener(prefix, _access.IsUnrestricted));
+        if (PagePaths.Contains(request.Path)) context.Features.Set(new PageListener(prefix, _access.ChecksOwner));
     }
 
     /// <summary>Explains a 404, but only to browsers, because commands recognize an unknown route by its empty

@@ -4,8 +4,9 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Gives the CLI access to a node that listens on all addresses without a token, as in a container. The node
-/// writes a random token to a 0600 file, which commands of the same user find by the port.</summary>
+/// <summary>Gives the CLI access to a node without a token, where the owner of the connection does not: the node
+/// listens on all addresses, or the kernel names no owner. The node writes a random token to a 0600 file, which
+/// commands of the same user find by the port.</summary>
 internal sealed class LocalTokenFile : IDisposable
 {
     // This folder is writable even in containers with a read-only root file system, and is never on disk.
@@ -19,9 +20,9 @@ internal sealed class LocalTokenFile : IDisposable
     /// <returns>Null when the file is not needed or cannot be written.</returns>
     public static LocalTokenFile? Create(Uri listener, AdminAccess access, IProcessLog log)
     {
-        // Write the file only for a wildcard address. With any other address, the same port on 127.0.0.1 can belong to
-        // another process.
-        if (!access.IsShut || listener.Host is not ("0.0.0.0" or "[::]")) return null;
+        // Commands send the token to 127.0.0.1. With any other address, that port can belong to another process.
+        var isReached = listener.Host is "0.0.0.0" or "[::]" or "127.0.0.1";
+        if (!isReached || !(access.IsShut || access.ChecksOwner)) return null;
         try
         {
             var path = GetPath(listener.Port);
@@ -31,7 +32,9 @@ internal sealed class LocalTokenFile : IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Write(LogSeverity.Warn, "admin", $"cannot write the token for the CLI; set {AdminToken.Variable}",
+            // On loopback, the CLI usually gets in without the file.
+            var severity = access.IsShut ? LogSeverity.Warn : LogSeverity.Debug;
+            log.Write(severity, "admin", $"cannot write the token for the CLI; set {AdminToken.Variable}",
                 new LogField("error", failure.Message));
             return null;
         }

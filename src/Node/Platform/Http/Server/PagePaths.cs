@@ -3,8 +3,8 @@ namespace Weir.Node.Platform.Http.Server;
 /// <summary>The facts that the web UI needs about the listener. It is set as a feature on each request for the UI's
 /// files.</summary>
 /// <param name="Prefix">The path under which all routes are also served; empty if there is none.</param>
-/// <param name="IsUnrestricted">Neither a token nor a password is required.</param>
-internal sealed record PageListener(PathString Prefix, bool IsUnrestricted);
+/// <param name="ChecksOwner">The listener is on loopback without a token or password.</param>
+internal sealed record PageListener(PathString Prefix, bool ChecksOwner);
 
 /// <summary>The paths of the web UI. Its files are the same on every node and reveal nothing about it, so they are
 /// served without the token, unlike the API that they call. The password of the <c>http</c> block still applies to

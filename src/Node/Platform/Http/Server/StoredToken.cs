@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>A generated token for the web UI of a node that replaces Alloy or Promtail, whose users have set none. It
-/// is kept in the storage, so that a browser stays signed in across restarts.</summary>
+/// <summary>A generated token for a node whose users have set none: one on loopback, or one that replaces Alloy or
+/// Promtail. It is kept in the storage, so that browsers, proxies and Grafana keep their access across restarts.
+/// </summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class StoredToken
 {
@@ -47,7 +48,7 @@ internal sealed class StoredToken
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Write(LogSeverity.Warn, "admin", $"cannot store a token for the web UI; set {AdminToken.Variable}",
+            log.Write(LogSeverity.Warn, "admin", $"cannot store a generated token; set {AdminToken.Variable}",
                 new LogField("error", failure.Message));
             return null;
         }
@@ -67,7 +68,7 @@ internal sealed class StoredToken
             return $"kubectl exec{scope} {HostName.Short} --";
         }
 
-        if (installation.Kind != InstallationKind.Container) return "sudo";
+        if (!LocalCallers.RunsInEngine(installation, container)) return "sudo";
         // Use the container's short id, because it does not know its own name. By default, its host name is that id.
         var id = container.Length >= ShortIdLength ? container[..ShortIdLength] : HostName.Short;
         return $"{installation.Engine} exec {id}";
