@@ -58,6 +58,9 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     /// goodbye message.</summary>
     public string StartError { get; set; } = "";
 
+    /// <inheritdoc cref="WriterAddresses.AllRefused"/>
+    public Task AllWritersRefused => _side.Route.Addresses.AllRefused;
+
     public IEnumerable<string> OwnEndpoints => HostSide.OwnEndpointsOf(_delivery!)
         .Union(_side.Route.DeclaredEndpoints).Take(OfferLimits.OwnEndpointsMax);
 
@@ -195,6 +198,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             {
                 _member.Change(stored => stored.Certificate = ByteString.Empty); // an unsaved certificate is not used
                 _link.NoteTrouble(LinkFaults.NotEnrolled.Create().With("error", failure.Message));
+                if (failure is EnrolmentException { AreWritersDown: true }) _side.Route.Addresses.NoteAllRefused();
                 _side.Route.Refusals.WasRefused(
                     (failure as EnrolmentException)?.Refusal ?? Refusals.Of("not_enrolled", failure.Message), "");
                 await Task.Delay(EnrolmentPause.Delay(failures, Random.Shared), _time, cancel);

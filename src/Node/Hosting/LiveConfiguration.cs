@@ -57,6 +57,20 @@ internal sealed class LiveConfiguration(
         return errors;
     }
 
+    /// <summary>Loads each new version of a configuration from a URL, until it is cancelled. If the server did not
+    /// respond before the start, the sources wait until it does, within a limit.</summary>
+    public async Task FollowServerAsync(CancellationToken cancel)
+    {
+        if (remote is null) return;
+        if (node.Graph.StartGate.IsClosed(StartGate.WholeNode))
+        {
+            if (await remote.AwaitServerAsync(cancel)) await ReloadAsync(cancel);
+            await node.Graph.ReleaseSourcesAsync(cancel);
+        }
+
+        await remote.FollowAsync(ReloadAsync, cancel);
+    }
+
     /// <param name="next">The configuration to load. If null, it is read under the lock, so that a slow reload cannot
     /// undo a later revision.</param>
     /// <returns>The errors, or an empty list if the configuration was loaded.</returns>

@@ -1,5 +1,6 @@
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Checking.Planning;
+using Weir.Node.Cluster;
 using Weir.Node.Configuration;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Settings;
@@ -68,24 +69,38 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
         configuration.Reloading += host.Retry;
         configuration.Reloading += () => KeepLocalAlerting(node);
         KeepLocalAlerting(node);
-        node.Cluster.DescribeManaged = host.Describe;
+        node.Cluster.DescribeManaged = () => host.Describe(FindOldestLine(node));
         var ports = new ManagedNode(
             cancel => configuration.LoadAsync(null, cancel),
             (order, cancel) => planner.ForecastAsync(reader.Read([new(order.File, order.Text)]), order, cancel),
-            trial, node.Cluster.Participation.Presence.Changed);
+            trial, node.Cluster.Participation.Presence.Changed)
+        {
+            ReleaseSourcesAsync = node.Graph.ReleaseSourcesAsync,
+            AllWritersRefused = ((HostFleet)node.Fleet).AllWritersRefused,
+        };
         return node.Host.CreateChild("revisions", "loop")
             .RunAsync(cancel => host.RunAsync(ports, cancel), RestartPolicy.Forever, stop);
 
         HostVitals ReadVitals() => new(node.Graph.Components, node.Delivery.Lanes, new HostTraffic(
             Volatile.Read(ref _spooledEntries) + ledger.Drops.Lines + ledger.Drops.Others,
-            Volatile.Read(ref _spooledLines), ledger.Drops.Lines));
+            Volatile.Read(ref _spooledLines), ledger.Drops.Lines))
+        {
+            AreSourcesHeld = node.Graph.StartGate.IsClosed(StartGate.WholeNode),
+        };
     }
+
+    private static bool TakesLines(string destination) =>
+        FragmentKinds.Of(destination) is FragmentKind.LokiPush or FragmentKind.OtlpLogs;
+
+    /// <returns>When the oldest line of the backlog was spooled; null if there is none.</returns>
+    private static DateTimeOffset? FindOldestLine(BuiltNode node) => TimeProvider.System.GetUtcNow()
+        - node.Delivery.Lanes.Where(lane => lane.BacklogFragments > 0 && TakesLines(lane.Lane.Destination))
+            .Max(lane => (TimeSpan?)lane.OldestAge);
 
     private void Count(Fragment fragment)
     {
         Interlocked.Add(ref _spooledEntries, fragment.Facts.Entries);
-        if (FragmentKinds.Of(fragment.Key.Destination) is FragmentKind.LokiPush or FragmentKind.OtlpLogs)
-            Interlocked.Add(ref _spooledLines, fragment.Facts.Entries);
+        if (TakesLines(fragment.Key.Destination)) Interlocked.Add(ref _spooledLines, fragment.Facts.Entries);
     }
 
     /// <summary>Applies the <c>alerting</c> block of the local file. That file's components do not run under a

@@ -211,7 +211,7 @@ internal sealed class NodeProcess(
         scratch.Clear();
         var planner = new HostPlanner(events, state, node.Running)
         {
-            Scratch = scratch,
+            Scratch = scratch, StartGate = node.Graph.StartGate,
             FindRoutes = destination => node.Fleet.Route?.GetRoutes(destination) ?? [],
         };
         var plans = CheckingFeature.ServePlans(planner, settings, state, node.Cluster, stop);
@@ -219,6 +219,7 @@ internal sealed class NodeProcess(
         await server.StartAsync([.. CreateRoutes(node, configuration, state, store), plans], node.Links.Front, stop);
         await node.Delivery.StartAsync(stop);
         MemoryRelease.EndPhase();
+        if (managed is not null || remote?.IsAwaited == true) node.Graph.StartGate.Close(StartGate.WholeNode);
         var errors = await configuration.LoadAsync(early, stop);
         if (managed is not null) errors = await managed.FallBackAsync(configuration, errors, stop);
         if (errors.Count > 0) return await RefuseAsync(errors, stop);
@@ -242,8 +243,7 @@ internal sealed class NodeProcess(
                     managed?.RunAsync(node, configuration, events.Ledger, planner, stop) ?? Task.CompletedTask),
                 node.WatchAsync("cluster", node.Cluster.Participation.RunAsync(stop)),
                 node.SuperviseAsync("watchdog", _manager.KeepAliveAsync, stop),
-                node.SuperviseAsync("server",
-                    cancel => remote?.FollowAsync(configuration.ReloadAsync, cancel) ?? Task.CompletedTask, stop),
+                node.SuperviseAsync("server", configuration.FollowServerAsync, stop),
                 node.SuperviseAsync("config.watch", cancel => WatchConfigurationAsync(configuration, cancel), stop),
                 node.SuperviseAsync("memory",
                     cancel => new MemoryRelease(_time).RunAsync(events.FirstDelivery, cancel), stop));

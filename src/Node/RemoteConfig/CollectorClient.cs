@@ -14,6 +14,9 @@ namespace Weir.Node.RemoteConfig;
 internal sealed class CollectorException(FaultKind kind, string server, string error) : Exception(error)
 {
     public Fault Fault { get; } = kind.Create(server).With("error", error);
+
+    /// <summary>Whether the connection was refused, because the server is down.</summary>
+    public bool IsRefused { get; init; }
 }
 
 /// <summary>A client of a remote configuration server. It uses the Connect protocol, in which each call is one
@@ -114,7 +117,7 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         {
             var isTls = fault is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
             throw new CollectorException(isTls ? RolloutFaults.ServerUntrusted : RolloutFaults.ServerFails, shown,
-                $"is unreachable: {FailureText.Of(fault)}");
+                $"is unreachable: {FailureText.Of(fault)}") { IsRefused = RefusedConnection.IsCauseOf(fault) };
         }
         catch (ComponentException unusable)
         {

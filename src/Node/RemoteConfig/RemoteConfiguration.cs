@@ -34,8 +34,13 @@ internal sealed class RemoteConfiguration(
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>The pause between two requests while the sources wait for the server.</summary>
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
+
     private readonly RemoteText _text = new(time);
     private readonly string _before = path + ".before";
+    private readonly long _startedAt = time.GetTimestamp();
+    private volatile ServerContact _contact;
     private string _tag = "";
     private string _refused = "";
     // If the backup exists, the node stopped before Settle confirmed or reverted the new version.
@@ -43,6 +48,11 @@ internal sealed class RemoteConfiguration(
 
     /// <summary>Why the newest file failed the signature check, or null if it is trusted.</summary>
     public string? Distrust { get; private set; }
+
+    /// <summary>Whether the local copy may be outdated, and the server may still respond soon.</summary>
+    public bool IsAwaited => _contact == ServerContact.None && WaitLeft > TimeSpan.Zero;
+
+    private TimeSpan WaitLeft => StartGate.WaitMax - time.GetElapsedTime(_startedAt);
 
     public void Dispose() => _text.Dispose();
 
@@ -58,12 +68,37 @@ internal sealed class RemoteConfiguration(
         return false;
     }
 
+    /// <summary>Repeats the request while <see cref="IsAwaited"/>. At a boot, the network may come up after
+    /// Weir.</summary>
+    /// <returns>Whether the server has responded.</returns>
+    public async Task<bool> AwaitServerAsync(CancellationToken cancel)
+    {
+        var left = WaitLeft;
+        using var late = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancel);
+        try
+        {
+            while (IsAwaited)
+            {
+                await Task.Delay(RetryAfter, time, either.Token);
+                await FetchAsync(either.Token);
+            }
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            // The sources start with the local copy.
+        }
+
+        return _contact == ServerContact.Responded;
+    }
+
     /// <summary>Fetches the file. A new version replaces the local copy provisionally, until
     /// <see cref="Settle"/>.</summary>
     /// <returns>False if there is nothing new to load or to report.</returns>
     public async Task<bool> FetchAsync(CancellationToken cancel)
     {
         var problems = new List<string>();
+        var areAllRefused = true;
         foreach (var url in server.Urls)
         {
             try
@@ -71,14 +106,17 @@ internal sealed class RemoteConfiguration(
                 var (text, tag) = await _text.AskAgainAsync(
                     new RemoteOptions { Url = url, PollTimeout = AnswerTimeout }, _tag, cancel);
                 _tag = tag;
+                _contact = ServerContact.Responded;
                 return text is not null && Take(text);
             }
             catch (ComponentException unreadable)
             {
                 problems.Add(unreadable.Message);
+                areAllRefused &= RefusedConnection.IsCauseOf(unreadable);
             }
         }
 
+        if (areAllRefused && _contact == ServerContact.None) _contact = ServerContact.Refused;
         var hasCopy = File.Exists(path);
         log.Write(hasCopy ? LogSeverity.Warn : LogSeverity.Error, Part, hasCopy
             ? "cannot fetch the configuration: keeping the last good one"
@@ -140,5 +178,14 @@ internal sealed class RemoteConfiguration(
         if (File.Exists(path) && !_isNew) WholeFile.ReplaceBytes(_before, File.ReadAllBytes(path), WholeFile.Private);
         WholeFile.Replace(path, text, WholeFile.Private);
         return _isNew = true;
+    }
+
+    private enum ServerContact
+    {
+        None,
+
+        /// <summary>Every URL has refused the connection.</summary>
+        Refused,
+        Responded,
     }
 }

@@ -20,7 +20,8 @@ internal sealed record RemotecfgStatus(string Url, string Hash, DateTimeOffset? 
 
 /// <summary>Runs <c>remotecfg</c>: fetches components from a server and runs them. If the server is unreachable or its
 /// configuration fails, the last good components keep running, also after a restart.</summary>
-/// <remarks>The start does not wait for the server, so the node's own components run first.</remarks>
+/// <remarks>The start does not wait for the server, so the node's own components run first. The cached components
+/// start too, but their sources wait at the <see cref="StartGate"/> until the server has responded.</remarks>
 internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 {
     // The least time between two polls, so that a constantly changing configuration cannot keep the node busy.
@@ -28,6 +29,9 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 
     // The most characters of error text that are reported to the server.
     private const int ErrorMax = 4096;
+
+    // The start of the ids of the remote components.
+    private const string Scope = RemotecfgOptions.BlockName + "/";
 
     private readonly NodeFacts _node;
     private readonly CollectorClient _client;
@@ -46,6 +50,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     private string _error = "";
     private CollectorAnswer? _refused;
     private bool _isRegistered;
+    private ITimer? _holdTimer; // ends the wait of the cached sources
 
     public RemotecfgSetting(IComponentHost host, NodeFacts node)
         : base(host)
@@ -58,6 +63,8 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     }
 
     public override object? Status => _status;
+
+    private bool AreSourcesHeld => _holdTimer is not null && Host.StartGate?.IsClosed(Scope) == true;
 
     /// <summary>Retries a rejected configuration after a reload, because a port may now be free or a file may now
     /// exist.</summary>
@@ -83,12 +90,13 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
             if (options.Url.Length > 0) await FollowAsync(options, cancel);
             else await LeaveAsync(cancel);
             await Task.Delay(GapMin, Time, cancel);
-            await _wake.WaitAsync(options.PollFrequency);
+            await _wake.WaitAsync(AreSourcesHeld ? GapMin : options.PollFrequency);
         }
     }
 
     public override ValueTask DisposeAsync()
     {
+        _holdTimer?.Dispose(); // the gate stays closed, because the remote sources may stop after this component
         _client.Dispose();
         _wake.Dispose();
         return base.DisposeAsync();
@@ -120,11 +128,15 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         try
         {
             _metrics.Asked();
-            if (await AskAsync(options, id, cancel) is { } answer) await TakeAsync(answer, copy, cancel);
+            var answer = await AskAsync(options, id, cancel);
+            _holdTimer?.Dispose(); // the time limit is for the server's response, and not for the load
+            if (answer is not null) await TakeAsync(answer, copy, cancel);
+            ReleaseSources();
             ReportOutcome();
         }
         catch (CollectorException failed)
         {
+            if (failed.IsRefused) ReleaseSources();
             _isRegistered = false; // the server may have lost the registration
             _metrics.Failed();
             _metrics.Settled(false);
@@ -206,13 +218,31 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         try
         {
-            if (copy.Read() is { } text) await RunAsync(text, cancel);
+            if (copy.Read() is not { } text) return;
+            HoldSources();
+            await RunAsync(text, cancel);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
             Log.Write(LogSeverity.Warn, Id, "the last good configuration cannot be read: fetching it from the server",
                 new LogField("error", unreadable.Message));
         }
+    }
+
+    private void HoldSources()
+    {
+        var gate = Host.StartGate;
+        if (gate is null) return;
+        gate.Close(Scope);
+        _holdTimer?.Dispose();
+        _holdTimer = Time.CreateTimer(_ => gate.Open(Scope), null, StartGate.WaitMax, Timeout.InfiniteTimeSpan);
+    }
+
+    private void ReleaseSources()
+    {
+        _holdTimer?.Dispose();
+        _holdTimer = null;
+        Host.StartGate?.Open(Scope);
     }
 
     private async Task KeepAsync(LastGoodCopy copy, string text, CancellationToken cancel)

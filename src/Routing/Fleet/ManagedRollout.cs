@@ -25,9 +25,9 @@ internal sealed class ManagedRollout(
     /// their wait in every wave, and so delay the rollout.</summary>
     private const int QuietWaitMs = 8_000, BurstWaitMs = 20_000;
 
-    /// <summary>The most canary ids, and the longest failure reason, in a <see cref="RolloutRecord"/>. The record must
-    /// stay small, because every writer stores it, and the reason is text that a host has sent.</summary>
-    private const int StoredCanariesMax = 100, ReasonLengthMax = 1000;
+    /// <summary>The most canary ids and file names, and the longest failure reason, in a <see cref="RolloutRecord"/>.
+    /// The record must stay small, because every writer stores it, and the reason is text that a host sent.</summary>
+    private const int StoredCanariesMax = 100, StoredFilesMax = 100, ReasonLengthMax = 1000;
 
     private readonly Dictionary<string, DateTimeOffset> _admittedAt = [];
     private Revision? _next = find(nextId), _previous = find(previousId);
@@ -73,12 +73,14 @@ internal sealed class ManagedRollout(
         if (unheard.Count > overdue.Count) return advanced;
 
         advanced.Canaries.Clear();
-        if (hosts.Exists(host => host.IsOpen)) Admit(advanced, hosts, now);
+        if (hosts.Exists(host => host.IsOpen) || MustPauseForOffline(record, members, hosts))
+            Admit(advanced, hosts, now);
         // Roll back if no host has passed. Otherwise hosts that join later would get a revision that nobody has
         // accepted.
         else if (hosts.Count > 0 && !hosts.Exists(host => host.Phase == HostPhase.Passed))
             return RollBack(advanced, hosts[0]);
-        else advanced.State = RolloutState.Complete;
+        // The remaining hosts may be offline during the pause after the canaries, and must still wait for the resume.
+        else if (!RolloutPolicy.IsPausedAfterCanary(advanced)) advanced.State = RolloutState.Complete;
         return advanced;
     }
 
@@ -113,23 +115,30 @@ internal sealed class ManagedRollout(
         };
     }
 
+    /// <summary>Answers a host that has just started, and for which <see cref="FindOrder"/> has no order.</summary>
+    /// <returns>Null unless the host's sources are waiting for an answer.</returns>
+    public static RunRevision? FindConfirmation(Member host) =>
+        host is { IsLive: true, State.Managed.AwaitsRevision: true } ? new RunRevision { KeepsCurrent = true } : null;
+
     /// <summary>Whether the rollout changes the text of the host's configuration.</summary>
     public bool Changes(Member host) => host.State.Managed is { } state
         && (FindText(_next, host) != FindText(_previous, host) || isUnknown(state.Rollout));
 
     /// <summary>Selects the hosts that get the new revision next: first the operator's canaries, then a canary for each
-    /// file that needs one, and then growing waves of hosts.</summary>
+    /// file that needs one, and then growing waves of hosts. The pause after the canaries follows the operator's
+    /// canaries if there are any, and otherwise those of the files.</summary>
     private void Admit(RolloutRecord record, List<RolloutHost> hosts, DateTimeOffset now)
     {
         var isSupervised = record.Controls is { PausesAfterCanary: true } or { Canaries.Count: > 0 };
         var files = hosts.GroupBy(host => host.File).Select(same => new RolloutWaves([.. same], isSupervised))
             .ToLookup(file => file.NeedsCanary);
         var chosen = hosts.FindAll(host => host is { IsChosen: true, IsOpen: true });
-        var canaries = chosen.Count > 0 ? chosen
+        var canaries = chosen.Count > 0 || PausesAfterChosen(record) ? chosen
             : [.. files[true].SelectMany(file => file.OnTrial.Concat(file.ChooseNext()))];
         if (canaries.Count == 0 && record.Controls is { PausesAfterCanary: true })
         {
             record.Controls.PausesAfterCanary = false;
+            record.UntriedFiles.Add(ListUntriedFiles(hosts).Order(StringComparer.Ordinal).Take(StoredFilesMax));
             RolloutPolicy.AddPause(record, isPaused: true, author: "", now);
         }
 
@@ -139,6 +148,25 @@ internal sealed class ManagedRollout(
         foreach (var host in next) _admittedAt.TryAdd(host.Member.Id, now);
         record.Canaries.Add(canaries.Select(host => host.Member.Id).Where(_admittedAt.ContainsKey)
             .Order(StringComparer.Ordinal).Take(StoredCanariesMax));
+    }
+
+    private static bool PausesAfterChosen(RolloutRecord record) =>
+        record.Controls is { PausesAfterCanary: true, Canaries.Count: > 0 };
+
+    /// <summary>Whether the operator's canaries have passed, and only offline hosts remain. If the rollout were
+    /// complete, those hosts would get the revision on their return, without a resume.</summary>
+    private bool MustPauseForOffline(RolloutRecord record, IReadOnlyList<Member> members, List<RolloutHost> hosts) =>
+        PausesAfterChosen(record) && hosts.Exists(host => host.Phase == HostPhase.Passed)
+        && members.Any(host => !host.IsLive && Changes(host) && host.State.Managed.Rollout != record.Id);
+
+    /// <summary>Lists the files that are new, changed or newly selected for a host, and with which no host has
+    /// passed.</summary>
+    private IEnumerable<string> ListUntriedFiles(List<RolloutHost> hosts)
+    {
+        var changed = (_next ?? Revision.Empty).Files
+            .Where(file => file.Value != _previous?.Files.GetValueOrDefault(file.Key)).Select(file => file.Key);
+        var tried = hosts.Where(host => host.Phase == HostPhase.Passed).Select(host => host.File);
+        return changed.Concat(hosts.Select(host => host.File)).Except(tried.Append(""));
     }
 
     private static List<RolloutHost> ListFailures(List<RolloutHost> hosts) =>

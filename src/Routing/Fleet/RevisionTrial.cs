@@ -11,7 +11,11 @@ internal readonly record struct HostTraffic(long Entries, long SpooledLines, lon
 
 /// <summary>The signals by which a host judges a revision.</summary>
 internal sealed record HostVitals(
-    IReadOnlyList<ComponentState> Components, IReadOnlyList<LaneStatus> Lanes, HostTraffic Traffic);
+    IReadOnlyList<ComponentState> Components, IReadOnlyList<LaneStatus> Lanes, HostTraffic Traffic)
+{
+    /// <summary>Whether the host has just started, and its sources with a position have sent nothing yet.</summary>
+    public bool AreSourcesHeld { get; init; }
+}
 
 /// <summary>Loads a revision on a host, and watches for faults that the host did not have before. Outages of endpoints
 /// and writers do not count, and neither do lines that rules drop. One trial at a time.</summary>
@@ -84,9 +88,9 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         _blamedRoutes.IntersectWith(before.Lanes.Select(GetRoute));
         var late = before.Lanes.Where(IsLate).Select(GetRoute).ToHashSet();
         // Ignore dead letters during the trial if the host recently had some already, unless a reverted revision caused
-        // those.
-        var expectsLetters =
-            _rejection?.At is { } earlier && earlier > _blamedUntil && began - earlier < LaneStatus.Lately;
+        // those. Held sources are about to send old lines, which the endpoint may reject with any revision.
+        var expectsLetters = before.AreSourcesHeld
+            || (_rejection?.At is { } earlier && earlier > _blamedUntil && began - earlier < LaneStatus.Lately);
         if (await loadNext() is { } error) return error;
 
         var (vitals, loadedAt, activeAt) = (before, time.GetTimestamp(), time.GetTimestamp());
@@ -133,6 +137,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     /// <summary>Finds lines for a tenant or destination that the host did not use before, and that are stuck.</summary>
     private Fault? BlameNewLanes(HostVitals before, HostVitals now)
     {
+        // Held sources have not shown which tenants the previous configuration uses. The plan has compared those.
+        if (before.AreSourcesHeld) return null;
         var leftovers = before.Lanes.Where(lane => _blamedRoutes.Contains(GetRoute(lane))).ToList();
         var known = before.Lanes.Select(GetRoute).Except(_blamedRoutes).ToHashSet();
         var stuck = now.Lanes.Where(lane => !known.Contains(GetRoute(lane)) && (IsHeld(lane) || IsRejectedAlone(lane))

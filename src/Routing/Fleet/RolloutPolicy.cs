@@ -39,6 +39,9 @@ internal static class RolloutPolicy
     public static bool IsPaused(RolloutRecord record) =>
         record is { State: RolloutState.Running, Pauses: [.., { IsPaused: true }] };
 
+    public static bool IsPausedAfterCanary(RolloutRecord record) =>
+        IsPaused(record) && record.Pauses[^1].Author.Length == 0;
+
     /// <param name="author">"" for the pause after the canaries.</param>
     public static void AddPause(RolloutRecord record, bool isPaused, string author, DateTimeOffset now)
     {

@@ -23,7 +23,8 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     private readonly List<int> _waves = [];
     private Func<int, bool> _fails = _ => false;
     private bool _declines;
-    private ManagedRollout _rollout = CreateRollout();
+    private Revision _next = Next;
+    private ManagedRollout _rollout = CreateRollout(Next);
     private int _seconds;
 
     private RolloutRecord _record = new()
@@ -181,7 +182,7 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     [Theory]
     [InlineData("h0007,h0008")]
     [InlineData("env=test")]
-    public void Chosen_canaries_go_first_and_a_host_with_lines_follows_quiet_ones_before_the_pause(string canary)
+    public void Chosen_canaries_go_first_and_a_host_with_lines_follows_quiet_ones_after_the_pause(string canary)
     {
         AddHosts(30);
         _hosts[7].State.Managed.Attributes["env"] = _hosts[8].State.Managed.Attributes["env"] = "test";
@@ -192,11 +193,84 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
         Wait(300);
 
         Assert.True(RolloutPolicy.IsPaused(_record));
-        Assert.Equal([2, 1], _waves);
-        Assert.Equal([7, 8, 20], Enumerable.Range(0, 30).Where(i => _hosts[i].State.Managed.Rollout == 2));
+        Assert.Equal([7, 8], ListUpdated());
+        Assert.Empty(_record.UntriedFiles);
         RolloutPolicy.AddPause(_record, isPaused: false, "ann", default);
+        Step();
+        Assert.Equal([7, 8, 20], ListUpdated());
         RunToEnd();
         Assert.Equal(30, CountUpdated());
+    }
+
+    [Fact]
+    public void A_file_that_the_chosen_canary_does_not_run_is_named_at_the_pause_and_gets_a_canary_after_it()
+    {
+        AddStagingAndProduction(["env=test"]);
+
+        Wait(300);
+
+        Assert.True(RolloutPolicy.IsPaused(_record));
+        Assert.Equal([7], ListUpdated());
+        Assert.Equal(["default.alloy"], _record.UntriedFiles);
+        RolloutPolicy.AddPause(_record, isPaused: false, "ann", default);
+        RunToEnd();
+        Assert.Equal([1, 1, 4, 4], _waves);
+    }
+
+    [Fact]
+    public void Without_chosen_canaries_each_file_gets_one_before_the_pause()
+    {
+        AddStagingAndProduction([]);
+
+        Wait(300);
+
+        Assert.True(RolloutPolicy.IsPaused(_record));
+        Assert.Equal([0, 7], ListUpdated());
+        Assert.Empty(_record.UntriedFiles);
+    }
+
+    [Theory]
+    [InlineData("declines")]
+    [InlineData("stops")]
+    public void No_other_host_replaces_a_chosen_canary_before_the_pause(string what)
+    {
+        AddStagingAndProduction(["env=test"]);
+        _fails = host => host == 7;
+        _declines = true;
+        if (what == "stops") _hosts[7] = _hosts[7] with { Condition = MemberCondition.Left };
+
+        Wait(300);
+
+        Assert.True(RolloutPolicy.IsPaused(_record));
+        Assert.Empty(ListUpdated());
+        Assert.Equal(["default.alloy", "env=test.alloy"], _record.UntriedFiles);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_rollout_pauses_after_its_chosen_canary_if_another_host_is_only_offline(bool hasOfflineHost)
+    {
+        AddHosts(hasOfflineHost ? 2 : 1);
+        if (hasOfflineHost) _hosts[1] = _hosts[1] with { Condition = MemberCondition.Left };
+        _record.Controls = RolloutPolicy.Parse(["h0000"], null, pausesAfterCanary: true);
+
+        Wait(300);
+
+        Assert.Equal(hasOfflineHost, RolloutPolicy.IsPaused(_record));
+        RolloutPolicy.AddPause(_record, isPaused: false, "ann", default);
+        RunToEnd();
+        Assert.Equal(RolloutState.Complete, _record.State);
+    }
+
+    [Fact]
+    public void Only_a_host_that_awaits_its_revision_is_told_to_keep_its_configuration()
+    {
+        AddHosts(2);
+        _hosts[0].State.Managed.AwaitsRevision = true;
+
+        Assert.True(ManagedRollout.FindConfirmation(_hosts[0])?.KeepsCurrent);
+        Assert.Null(ManagedRollout.FindConfirmation(_hosts[1]));
     }
 
     [Theory]
@@ -238,6 +312,19 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
 
     private int CountUpdated() => _hosts.Count(host => host.State.Managed.Rollout == _record.Id);
 
+    private List<int> ListUpdated() =>
+        [.. Enumerable.Range(0, _hosts.Count).Where(i => _hosts[i].State.Managed.Rollout == _record.Id)];
+
+    /// <summary>Adds ten hosts, of which the eighth gets a file of its own.</summary>
+    private void AddStagingAndProduction(string[] canaries)
+    {
+        AddHosts(10);
+        _hosts[7].State.Managed.Attributes["env"] = "test";
+        _next = new([new("default.alloy", "new"), new("env=test.alloy", "test"), new("role=db.alloy", "same")]);
+        _rollout = CreateRollout();
+        _record.Controls = RolloutPolicy.Parse(canaries, null, pausesAfterCanary: true);
+    }
+
     /// <summary>Each step has a new coordinator.</summary>
     private void Wait(int seconds)
     {
@@ -248,8 +335,10 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
         }
     }
 
-    private static ManagedRollout CreateRollout() =>
-        new(Next.Id, Previous.Id, id => id == Next.Id ? Next : Previous, rollout => rollout == UnknownRollout);
+    private ManagedRollout CreateRollout() => CreateRollout(_next);
+
+    private static ManagedRollout CreateRollout(Revision next) =>
+        new(next.Id, Previous.Id, id => id == next.Id ? next : Previous, rollout => rollout == UnknownRollout);
 
     private void AddHosts(int count) => _hosts.AddRange(Enumerable.Range(0, count).Select(i => new Member(
         $"h{i:0000}", default, MemberCondition.Alive, default,

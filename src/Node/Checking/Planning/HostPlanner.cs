@@ -40,6 +40,9 @@ internal sealed class HostPlanner(
     /// <summary>Returns the writers' endpoints for a destination. The list is empty outside a fleet.</summary>
     public Func<string, IReadOnlyList<EndpointRoute>> FindRoutes { get; init; } = _ => [];
 
+    /// <summary>The gate at which the node's sources may be waiting. Null if there is none.</summary>
+    public StartGate? StartGate { get; init; }
+
     /// <param name="plan">A completed task. If it failed, only the exception's type is reported, because the message
     /// could quote a sampled line.</param>
     public static HostPlan GetResult(Task<HostPlan> plan) => plan.IsCompletedSuccessfully ? plan.Result
@@ -119,6 +122,7 @@ internal sealed class HostPlanner(
             }
             if (plan!.IsConclusive || elapsed >= (plan.Objection is null ? sample.QuietMax : sample.DroppingMax))
                 return plan;
+            if (inputs.Count > 0) StartGate?.Skim();
         }
 
         Task<IReadOnlyList<SampledInput>> TakeAsync() => events.Sampler.TakeAsync(sources, sample.Length, Time, cancel);

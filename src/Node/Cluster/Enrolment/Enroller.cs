@@ -61,6 +61,7 @@ internal static class Enroller
         };
         var failures = new List<(string Address, string Why, bool IsForeign)>();
         var isProxy = false;
+        var areWritersDown = true;
         var turns = new Queue<(string Address, int Attempt)>(token.Addresses.Select(address => (address, 1)));
         while (turns.TryDequeue(out var turn))
         {
@@ -83,6 +84,7 @@ internal static class Enroller
                 }
 
                 failures.Add((address, WriterChannel.Describe(failure), WriterChannel.IsForeign(failure)));
+                areWritersDown &= RefusedConnection.IsCauseOf(failure.Status.DebugException);
                 isProxy |= WriterChannel.FindProxyStatus(failure) is not null;
                 if (failures[^1].IsForeign) await KnockAsync(address, proxy, time, cancel);
             }
@@ -101,7 +103,10 @@ internal static class Enroller
                 + "with `weir cluster token` on that writer")
             : new EnrolmentException(
                 $"no writer is reachable: {tried}; check that the writer is running and that this host can reach its "
-                + "port; if the address is wrong, start the writer with --cluster.advertise-addr", mayPass: true);
+                + "port; if the address is wrong, start the writer with --cluster.advertise-addr", mayPass: true)
+            {
+                AreWritersDown = areWritersDown,
+            };
     }
 
     /// <summary>Sends an enrolment request without the token to a writer of another cluster, so that this writer also

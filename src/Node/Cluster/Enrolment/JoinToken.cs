@@ -67,6 +67,9 @@ internal sealed class EnrolmentException(string text, bool mayPass = false) : IO
 {
     public bool MayPass => mayPass;
 
+    /// <summary>Whether every address of the token has refused the connection.</summary>
+    public bool AreWritersDown { get; init; }
+
     /// <summary>The writer's reason for rejecting the node. Null if the failure is not a rejection.</summary>
     public Refusal? Refusal { get; init; }
 }

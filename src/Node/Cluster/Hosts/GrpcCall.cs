@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Hosts;
@@ -60,5 +61,9 @@ internal static class CallFault
     public static Exception Of(Exception failure, CancellationToken cancel) =>
         cancel.IsCancellationRequested ? new OperationCanceledException(cancel)
         : failure is not RpcException said ? new CallException("the connection was lost")
-        : new CallException(WriterChannel.Describe(said)) { ProxyStatus = WriterChannel.FindProxyStatus(said) };
+        : new CallException(WriterChannel.Describe(said))
+        {
+            ProxyStatus = WriterChannel.FindProxyStatus(said),
+            IsRefused = RefusedConnection.IsCauseOf(said.Status.DebugException),
+        };
 }

@@ -140,41 +140,59 @@ internal sealed class RolloutCoordinator(
     {
         var hosts = cluster.Members.All;
         RolloutRecord? record;
-        ManagedRollout rollout;
+        ManagedRollout? rollout = null;
         await _deciding.WaitAsync(cancel);
         try
         {
             HostAhead = hosts.FirstOrDefault(one => one.IsLive && history.IsUnknown(one.State.Managed?.Rollout ?? 0))
                 ?.State.Name;
-            if ((record = history.Latest) is null) return false;
-            if (_current is null || _current.Value.Id != record.Id)
+            record = history.Latest;
+            if (record is not null)
             {
-                _current = (record.Id, new(record.Revision, record.PreviousRevision, store.Find, history.IsUnknown)
-                {
-                    FindRollbackConsentMs = history.FindRollbackConsentMs,
-                });
+                rollout = GetRollout(record);
+                if (!rollout.ReadFiles(record)) return true;
+                record = await AdvanceAsync(rollout, record, hosts);
             }
-
-            rollout = _current.Value.Rollout;
-            if (!rollout.ReadFiles(record)) return true;
-            // A new coordinator waits before it advances a rollout, or reconnecting hosts would count as offline.
-            var isSettled = record.Id == _startedHere
-                || time.GetElapsedTime(_activatedAt) >= MembershipLimits.HeardAgainWithin;
-            if (record.State == RolloutState.Running && isSettled
-                && rollout.Advance(record, hosts, time.GetUtcNow()) is var advanced && !advanced.Equals(record))
-                await DecideAsync(record = advanced);
         }
         finally
         {
             _deciding.Release();
         }
 
-        var orders = hosts.Select(host => (host.Id, Order: rollout.FindOrder(record, host)))
+        var orders = hosts
+            .Select(host =>
+                (host.Id, Order: rollout?.FindOrder(record!, host) ?? ManagedRollout.FindConfirmation(host)))
             .Where(one => one.Order is not null).ToList();
         await Parallel.ForEachAsync(
             orders, new ParallelOptions { MaxDegreeOfParallelism = OrdersAtOnce, CancellationToken = cancel },
             async (one, stop) => await cluster.Requests.AskAsync(one.Id, new() { RunRevision = one.Order }, stop));
-        return orders.Count > 0 || record.State == RolloutState.Running;
+        return orders.Count > 0 || record?.State == RolloutState.Running;
+    }
+
+    private ManagedRollout GetRollout(RolloutRecord record)
+    {
+        if (_current is null || _current.Value.Id != record.Id)
+        {
+            _current = (record.Id, new(record.Revision, record.PreviousRevision, store.Find, history.IsUnknown)
+            {
+                FindRollbackConsentMs = history.FindRollbackConsentMs,
+            });
+        }
+
+        return _current.Value.Rollout;
+    }
+
+    /// <returns>The record as it is now decided.</returns>
+    private async Task<RolloutRecord> AdvanceAsync(
+        ManagedRollout rollout, RolloutRecord record, IReadOnlyList<Member> hosts)
+    {
+        // A new coordinator waits before it advances a rollout, or reconnecting hosts would count as offline.
+        var isSettled = record.Id == _startedHere
+            || time.GetElapsedTime(_activatedAt) >= MembershipLimits.HeardAgainWithin;
+        if (record.State != RolloutState.Running || !isSettled) return record;
+        var advanced = rollout.Advance(record, hosts, time.GetUtcNow());
+        if (!advanced.Equals(record)) await DecideAsync(advanced);
+        return advanced;
     }
 
     /// <inheritdoc cref="DecisionSync.PublishAsync"/>

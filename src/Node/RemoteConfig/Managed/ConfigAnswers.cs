@@ -31,10 +31,11 @@ internal sealed record PauseEntry(DateTimeOffset Time, bool IsPaused, string Aut
 /// <param name="Action"><c>apply</c> or <c>rollback</c>.</param>
 /// <param name="State">One of <see cref="Running"/>, <see cref="Complete"/> and <see cref="RolledBack"/>. A paused
 /// rollout counts as running.</param>
+/// <param name="UntriedFiles">During the pause after the canaries: the changed files that none has tried.</param>
 internal sealed record RolloutEntry(
     long Number, DateTimeOffset Time, string Action, string Revision, string PreviousRevision, string Author,
     string State, string Reason, string Code = "", bool IsPaused = false, int MaxFailures = 0,
-    IReadOnlyList<PauseEntry>? Pauses = null)
+    IReadOnlyList<PauseEntry>? Pauses = null, IReadOnlyList<string>? UntriedFiles = null)
 {
     public const string Running = "running", Complete = "complete", RolledBack = "rolled_back";
 
@@ -46,18 +47,23 @@ internal sealed record RolloutEntry(
         [
             .. record.Pauses.Select(
                 one => new PauseEntry(DateTimeOffset.FromUnixTimeMilliseconds(one.AtMs), one.IsPaused, one.Author)),
-        ]);
+        ],
+        RolloutPolicy.IsPausedAfterCanary(record) ? [.. record.UntriedFiles] : []);
 }
 
 /// <param name="State">One of <see cref="States"/>.</param>
 /// <param name="Revision">"" for the host's local configuration, or "unknown" if the host is known only from the
 /// inventory.</param>
+/// <param name="HoldsEarlierLines">Whether the host's backlog has lines that an earlier configuration
+/// processed.</param>
 internal sealed record HostRevision(
     string Id, string Name, string State, string Revision, string File, string Detail, string Code = "",
-    string Remedy = "", IReadOnlyList<string>? Commands = null)
+    string Remedy = "", IReadOnlyList<string>? Commands = null, bool HoldsEarlierLines = false)
 {
     public const string Failed = "failed", Trial = "trial", Pending = "pending", Current = "current";
     public const string Declined = "declined";
+
+    private const string EarlierLines = "holds lines from before the rollout";
 
     /// <summary>All states, in the order in which hosts are listed.</summary>
     public static readonly string[] States =
@@ -85,8 +91,21 @@ internal sealed record HostRevision(
         };
         if (managed is null && !host.IsLive) detail = $"offline; {detail}";
         var fault = state is Failed or Declined ? HostFailure.Read(host) : null;
+        var holdsEarlierLines = managed is not null && HasEarlierLines(host, RolloutLog.GetStable(latest).Id);
+        if (holdsEarlierLines && fault is null) detail += $"{(detail.Length > 0 ? "; " : "")}{EarlierLines}";
         return new(host.Id, host.State.Name, state, managed?.Revision ?? "", managed?.File ?? "",
-            fault?.Cause ?? detail, fault?.Code ?? "", fault?.Remedy ?? "", fault?.RemedyParts.Commands ?? []);
+            fault?.Cause ?? detail, fault?.Code ?? "", fault?.Remedy ?? "", fault?.RemedyParts.Commands ?? [],
+            holdsEarlierLines);
+    }
+
+    /// <param name="stable">The last completed rollout.</param>
+    private static bool HasEarlierLines(Member host, long stable)
+    {
+        var managed = host.State.Managed;
+        if (host.IsLive) return managed.HoldsEarlierLines;
+        // The whole backlog of an offline host is older than a rollout that the host has missed.
+        var backlogBytes = host.LastGoodbye?.BacklogBytes ?? host.State.Lanes.Sum(lane => lane.BacklogBytes);
+        return backlogBytes > 0 && (managed.HoldsEarlierLines || managed.Rollout < stable);
     }
 }
 
@@ -95,9 +114,10 @@ internal sealed record HostRevision(
 /// <param name="Counts">All hosts by state, including those that are not listed.</param>
 /// <param name="SupportsControls">Whether the writer supports the rollout controls, such as <c>--canary</c>. Version
 /// 0.3.0 would ignore them.</param>
+/// <param name="HostsWithEarlierLines">How many hosts hold lines from before a rollout, listed or not.</param>
 internal sealed record ConfigStatus(
     RolloutEntry? Rollout, Dictionary<string, int> Counts, IReadOnlyList<HostRevision> Hosts,
-    bool SupportsControls = false)
+    bool SupportsControls = false, int HostsWithEarlierLines = 0)
 {
     public const string Path = "/api/v1/config";
 
@@ -107,10 +127,11 @@ internal sealed record ConfigStatus(
         var latest = log.Latest;
         var hosts = members.Where(one => !one.IsWriter).Select(one => HostRevision.Create(one, log))
             .OrderBy(host => Array.IndexOf(HostRevision.States, host.State))
+            .ThenByDescending(host => host.HoldsEarlierLines)
             .ThenBy(host => host.Name, StringComparer.Ordinal).ToList();
         return new ConfigStatus(
             latest is null ? null : RolloutEntry.Create(latest), hosts.CountBy(host => host.State).ToDictionary(),
             [.. hosts.Where(host => host.Name.Contains(name, StringComparison.OrdinalIgnoreCase)).Take(limit)],
-            SupportsControls: true);
+            SupportsControls: true, hosts.Count(host => host.HoldsEarlierLines));
     }
 }

@@ -8,7 +8,8 @@ using Weir.Routing.Fleet;
 namespace Weir.Node.RemoteConfig.Managed;
 
 /// <summary>The stored form of a host's last good revision.</summary>
-internal sealed record StoredRevision(long Rollout, string Revision, string File, string Text);
+/// <param name="LoadedAtMs">When the host changed to this text, in Unix milliseconds; 0 if that is unknown.</param>
+internal sealed record StoredRevision(long Rollout, string Revision, string File, string Text, long LoadedAtMs = 0);
 
 /// <summary>A managed host's last good revision, and the state of its trials.</summary>
 /// <param name="folder">The folder of the host's membership.</param>
@@ -27,13 +28,13 @@ internal sealed class HostRevisionFiles(string folder)
     public bool IsUntested => File.Exists(_untested);
 
     /// <returns>The last good revision, or an empty one before the first.</returns>
-    public RunRevision ReadGood()
+    public (RunRevision Order, long LoadedAtMs) ReadGood()
     {
-        if (!File.Exists(_good)) return new RunRevision();
+        if (!File.Exists(_good)) return (new RunRevision(), 0);
         try
         {
-            var (rollout, revision, file, text) = JsonText.Read<StoredRevision>(File.ReadAllBytes(_good));
-            return new RunRevision { Rollout = rollout, Revision = revision, File = file, Text = text };
+            var (rollout, revision, file, text, loadedAtMs) = JsonText.Read<StoredRevision>(File.ReadAllBytes(_good));
+            return (new RunRevision { Rollout = rollout, Revision = revision, File = file, Text = text }, loadedAtMs);
         }
         catch (Exception damaged) when (damaged is JsonException or ArgumentNullException)
         {
@@ -41,8 +42,9 @@ internal sealed class HostRevisionFiles(string folder)
         }
     }
 
-    public Task StoreGoodAsync(RunRevision good) => WholeFile.ReplaceAsync(
-        _good, JsonText.Write(new StoredRevision(good.Rollout, good.Revision, good.File, good.Text)), Private);
+    public Task StoreGoodAsync(RunRevision good, long loadedAtMs) => WholeFile.ReplaceAsync(
+        _good, JsonText.Write(new StoredRevision(good.Rollout, good.Revision, good.File, good.Text, loadedAtMs)),
+        Private);
 
     public RevisionConsent ReadConsent() =>
         RevisionConsent.Decode(File.Exists(_consent) ? File.ReadAllLines(_consent) : []);

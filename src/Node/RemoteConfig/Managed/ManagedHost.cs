@@ -23,7 +23,14 @@ internal sealed record RevisionForecast(Fault? Objection, bool HasLines)
 /// <param name="Report">A callback that sends the host's state to the writers.</param>
 internal sealed record ManagedNode(
     Func<CancellationToken, Task<IReadOnlyList<string>>> LoadAsync,
-    Func<RunRevision, CancellationToken, Task<RevisionForecast>> ForecastAsync, RevisionTrial Trial, Action Report);
+    Func<RunRevision, CancellationToken, Task<RevisionForecast>> ForecastAsync, RevisionTrial Trial, Action Report)
+{
+    /// <summary>Opens the gate at which the sources wait after the start.</summary>
+    public required Func<CancellationToken, Task> ReleaseSourcesAsync { get; init; }
+
+    /// <summary>Completes once every writer has refused the connection.</summary>
+    public required Task AllWritersRefused { get; init; }
+}
 
 /// <summary>Runs the revisions that the writers send. It reverts a faulty one by itself, without any writer.</summary>
 internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles files, IProcessLog log, TimeProvider time)
@@ -39,8 +46,10 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     private readonly Lock _gate = new();
     private readonly Signal _ordered = new();
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
+    private readonly RevisionWait _wait = new(log, time);
     private volatile RunRevision _loaded = new();
     private RunRevision _good = new();
+    private long _goodSinceMs; // when the host changed to the text of _good; 0: unknown
     private RunRevision? _waiting;
     private (RunRevision Order, CancellationTokenSource Superseded)? _trial;
     private (long Rollout, Fault Fault)? _failure;
@@ -61,7 +70,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         try
         {
             _consent = files.ReadConsent();
-            _loaded = _good = files.ReadGood();
+            (_good, _goodSinceMs) = files.ReadGood();
+            _loaded = _good;
             // Check the stored revision again, because signatures may have become required after it was stored.
             if (FindRejection(_good) is { } rejection) AbandonStored(rejection);
         }
@@ -76,7 +86,11 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     public void AbandonStored(string error)
     {
         Fail(_good.Rollout, CreateFault(RolloutFaults.NotLoaded, error).With("stored", true));
-        lock (_gate) _loaded = _good = new RunRevision();
+        lock (_gate)
+        {
+            _loaded = _good = new RunRevision();
+            _goodSinceMs = 0;
+        }
     }
 
     /// <summary>Forgets a failure, so that the coordinator sends the revision and the host tries it again.</summary>
@@ -89,7 +103,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         }
     }
 
-    public ManagedState Describe()
+    /// <param name="oldestLine">When the oldest line of the backlog was spooled; null if there is none.</param>
+    public ManagedState Describe(DateTimeOffset? oldestLine = null)
     {
         lock (_gate)
         {
@@ -102,7 +117,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
                 Failure = FaultText.Cut(fault?.Cause ?? "", MembershipLimits.ErrorLengthMax),
                 Fault = fault is null ? null : FaultMessages.Write(fault),
                 HasDeclined = fault is not null && Refusals.Contains(fault.Kind),
-                HostName = HostName.Full,
+                HostName = HostName.Full, AwaitsRevision = _wait.AwaitsWriter,
+                HoldsEarlierLines = oldestLine?.ToUnixTimeMilliseconds() < _goodSinceMs,
             };
         }
     }
@@ -115,7 +131,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
             var isIdle = !hasLocalConfiguration && _loaded.File.Length == 0 && _trial is null;
             if (_failure is var (_, fault)) return isIdle ? fault with { Level = FaultLevel.Error } : fault;
             if (isIdle) return RolloutFaults.NoConfiguration.Create() with { Since = _startedAt };
-            return _watch?.DroppingSince is not { } since ? null
+            return _watch?.DroppingSince is not { } since ? _wait.FindNote()
                 : RolloutFaults.DropsEverything.Create(Revision.Shorten(_good.Revision)) with { Since = since };
         }
     }
@@ -127,13 +143,15 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         var order = request.RunRevision;
         lock (_gate)
         {
-            if (_trial?.Order.Rollout != order.Rollout && _failure?.Rollout != order.Rollout)
+            if (!order.KeepsCurrent && _trial?.Order.Rollout != order.Rollout
+                && _failure?.Rollout != order.Rollout)
             {
                 _waiting = order;
                 _ = _trial?.Superseded.CancelAsync();
             }
         }
 
+        _wait.NoteNamed();
         _ordered.Set();
         return ValueTask.FromResult(new NodeAnswer("", default));
     }
@@ -148,8 +166,11 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
 
         node.Trial.RestoreLeftovers(files.ReadLeftovers());
         if (files.IsUntested) _watch ??= new DropWatch(default);
+        await _wait.WaitForWriterAsync(node, stop);
         while (true)
         {
+            // The sources keep waiting if an order has come, or has superseded one that the host was still planning.
+            if (!HasOrder()) await _wait.EndAsync(node, stop);
             await AwaitOrderAsync(node, stop);
             var superseded = new CancellationTokenSource(); // not disposed: a later order may still cancel it
             RunRevision order;
@@ -186,6 +207,11 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
 
     private string? FindRejection(RunRevision order) =>
         order.File.Length > 0 ? settings.FindRejection(order.Text) : null;
+
+    private bool HasOrder()
+    {
+        lock (_gate) return _waiting is not null;
+    }
 
     private async Task AwaitOrderAsync(ManagedNode node, CancellationToken stop)
     {
@@ -230,15 +256,17 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         }
 
         var before = node.Trial.ReadTraffic();
-        var fault = !hasTrial ? await LoadAsync(node, order, cancel) : await node.Trial.RunAsync(
-            TimeSpan.FromMilliseconds(order.TrialMs), () => LoadAsync(node, order, cancel),
+        var sinceMs = isChanged ? time.GetUtcNow().ToUnixTimeMilliseconds() : _goodSinceMs;
+        var fault = !hasTrial ? await LoadNextAsync(node, order, cancel) : await node.Trial.RunAsync(
+            TimeSpan.FromMilliseconds(order.TrialMs), () => LoadNextAsync(node, order, cancel),
             () => LoadAsync(node, _good, cancel), expectsData, cancel);
         await files.StoreLeftoversAsync(node.Trial.ListLeftovers());
         if (fault is not null) return fault;
         // A rollout waits for another canary if the canaries had no lines during their trial. Without a trial, report
         // that this host had lines, so that the rollout does not wait.
         _hadLines = !hasTrial || node.Trial.ReadTraffic().SpooledLines > before.SpooledLines;
-        await KeepAsync(order, order.ConsentMs <= 0 || forecast.HasLines ? null : isChanged ? new(before) : _watch);
+        var watch = order.ConsentMs <= 0 || forecast.HasLines ? null : isChanged ? new DropWatch(before) : _watch;
+        await KeepAsync(order, sinceMs, watch);
         return null;
     }
 
@@ -249,15 +277,20 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         return files.StoreConsentAsync(_consent);
     }
 
-    private async Task KeepAsync(RunRevision order, DropWatch? watch)
+    private async Task KeepAsync(RunRevision order, long sinceMs, DropWatch? watch)
     {
         _consent.NoteRun(_good); // record the previous revision too, because version 0.4.0 did not
         _consent.NoteRun(order);
         await files.StoreConsentAsync(_consent);
         if (watch is { IsOver: false }) await files.MarkUntestedAsync();
         else files.MarkTested();
-        await files.StoreGoodAsync(order);
-        lock (_gate) (_good, _watch) = (order, watch);
+        await files.StoreGoodAsync(order, sinceMs);
+        lock (_gate)
+        {
+            _good = order;
+            _goodSinceMs = sinceMs;
+            _watch = watch;
+        }
     }
 
     private async Task EndTrialAsync(ManagedNode node, CancellationToken stop)
@@ -273,6 +306,14 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         {
             files.EndTrial();
         }
+    }
+
+    /// <summary>Loads the ordered revision, and then releases the sources if they are still waiting for it.</summary>
+    private async Task<Fault?> LoadNextAsync(ManagedNode node, RunRevision order, CancellationToken cancel)
+    {
+        var fault = await LoadAsync(node, order, cancel);
+        if (fault is null) await _wait.EndAsync(node, cancel);
+        return fault;
     }
 
     /// <returns>The first error, in which case nothing has changed; null on success.</returns>

@@ -84,6 +84,13 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
             Screen.WriteLine($"{host.Name}: {host.Detail}; {remedy} [{host.Code}]");
         }
 
+        if (status.HostsWithEarlierLines > 0)
+        {
+            Screen.WriteLine("Lines from before the rollout still wait on "
+                + $"{Amount.Of(status.HostsWithEarlierLines, "host")}. They are delivered as the earlier configuration "
+                + $"processed them; see {Screen.Suggest("weir lanes")}.");
+        }
+
         client.Output.WriteLine(FormatCounts(status));
         var plan = Screen.Suggest("weir config plan FOLDER");
         if (status.Rollout is { } rollout) PrintRollout(rollout);
@@ -92,6 +99,12 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
 
     public void PrintRollout(RolloutEntry rollout)
     {
+        if (rollout.UntriedFiles is [_, ..] untried)
+        {
+            Screen.WriteLine($"No canary has tried {string.Join(", ", untried)}. "
+                + "After the pause, each file goes to a canary of its own first.");
+        }
+
         var paused = RolloutFaults.Paused.Create().RemedyParts;
         Screen.WriteLine(
             $"Rollout {rollout.Number} ({Revision.Shorten(rollout.PreviousRevision)} -> "

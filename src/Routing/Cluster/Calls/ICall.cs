@@ -42,4 +42,7 @@ internal sealed class CallException(string reason) : IOException(reason)
 {
     /// <summary>The HTTP status with which a proxy refused the connection; null for other failures.</summary>
     public int? ProxyStatus { get; init; }
+
+    /// <summary>Whether the connection was refused, because nothing listens at the address.</summary>
+    public bool IsRefused { get; init; }
 }

@@ -18,6 +18,8 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     private readonly Dictionary<string, (int Failures, long At)> _failed = new(StringComparer.Ordinal);
     // The last error of each address, since the last successful call.
     private readonly SortedDictionary<string, string> _errors = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _refusing = new(StringComparer.Ordinal);
+    private readonly TaskCompletionSource _allRefused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private string[] _known = [];
     private string? _working;
     private string? _lastGood;
@@ -29,6 +31,12 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     /// <summary>How often any address has failed since the start.</summary>
     public long FailureCount => Interlocked.Read(ref _failureCount);
 
+    /// <summary>Completes when every known address has refused its last connection, for the first time.</summary>
+    public Task AllRefused => _allRefused.Task;
+
+    /// <summary>Completes <see cref="AllRefused"/>, for a host that is not enrolled yet.</summary>
+    public void NoteAllRefused() => _allRefused.TrySetResult();
+
     public void Replace(IEnumerable<string> addresses)
     {
         lock (_gate)
@@ -38,6 +46,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
             random.Shuffle(_known); // spreads the hosts over the writers
             foreach (var gone in _failed.Keys.Except(_known).ToList()) _failed.Remove(gone);
             foreach (var gone in _errors.Keys.Except(_known).ToList()) _errors.Remove(gone);
+            _refusing.IntersectWith(_known);
             if (isKnown && !_known.Contains(_working)) _working = null;
         }
     }
@@ -79,6 +88,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         {
             _failed.Remove(address);
             _errors.Clear();
+            _refusing.Clear();
             _working = address;
             _lastGood = address;
         }
@@ -107,6 +117,10 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     {
         lock (_gate)
         {
+            if (failure.IsRefused) _refusing.Add(address);
+            else _refusing.Remove(address);
+            if (_refusing.IsSupersetOf(_known)) NoteAllRefused();
+
             var single = HostLink.CreateUnreachable(address, failure);
             var hasAlternative = _known.Length > 1 && _known.Contains(address);
             var isAnotherWorking = _working is not null && _working != address;

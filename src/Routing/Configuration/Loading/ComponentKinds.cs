@@ -8,6 +8,16 @@ internal static class ComponentKinds
         || name.StartsWith("prometheus.operator.", StringComparison.Ordinal)
         || name is "prometheus.scrape" or "prometheus.receive_http" or "otelcol.receiver.otlp";
 
+    /// <summary>Whether the component reads logs that stay where they are until its position passes them. Unlike a
+    /// listener or a scrape, it can wait without losing data.</summary>
+    public static bool HasPosition(string name) => name is "loki.source.file" or "otelcol.receiver.filelog"
+        or "loki.source.journal" or "loki.source.docker" or "loki.source.kubernetes" or "loki.source.podlogs"
+        or "loki.source.kubernetes_events" or "loki.source.kafka" or "loki.source.azure_event_hubs";
+
+    /// <summary>Whether the component exports targets that it has found or relabelled.</summary>
+    public static bool IsDiscovery(string name) =>
+        name == "local.file_match" || name.StartsWith("discovery.", StringComparison.Ordinal);
+
     /// <summary>Whether the component takes data from outside the node. Unlike <see cref="IsSource"/>, this includes
     /// all receivers of OpenTelemetry and Faro, also those that Weir lacks.</summary>
     public static bool IsInput(string name)

@@ -19,6 +19,15 @@ internal static class RolloutFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind Awaited = new("revision.awaited", FaultLevel.Note)
+    {
+        Meaning = "A managed host has started over ten seconds ago, and its sources with a position still wait, so "
+            + "that they read nothing under an outdated configuration.",
+        Cause = "log sources wait until [[{unnamed:if}a writer names this host's revision]]"
+            + "[[{named:if}this host has planned its new revision]]",
+        Remedy = "no action is needed: they continue at their positions",
+    };
+
     public static readonly FaultKind NotLoaded = new("revision.not_loaded", FaultLevel.Warning)
     {
         Meaning = "A managed host cannot load or store its file, or does not trust the signature. Like the other "

@@ -40,26 +40,30 @@ internal sealed class TrafficSample(IReadOnlySet<string> sources, TimeProvider t
 
     /// <summary>Copies lines. The batch and its checkpoint are not changed.</summary>
     /// <param name="holdsLines">Whether a stage holds earlier lines of this input.</param>
-    public void Add(string source, LogBatch batch, bool holdsLines)
+    /// <returns>Whether all lines of the batch were copied.</returns>
+    public bool Add(string source, LogBatch batch, bool holdsLines)
     {
-        if (batch.Count == 0 || !sources.Contains(source)) return;
+        if (!sources.Contains(source)) return false;
+        if (batch.Count == 0) return true;
         var key = new SourceKey(source, batch.Checkpoint?.Source.Key ?? "");
         var isOverflow = _inputs.Count >= InputsMax && !_inputs.ContainsKey(key);
         if (isOverflow) key = key with { Key = "" };
         if (!_inputs.TryGetValue(key, out var input)) _inputs[key] = input = new SampledInput(key, holdsLines);
         var hasGap = input.LinesSeen > input.Lines.Count;
         input.LinesSeen += batch.Count;
-        if (hasGap || isOverflow) return;
+        if (hasGap || isOverflow) return false;
 
         var arrival = time.GetElapsedTime(_started);
         foreach (ref var entry in batch.Entries)
         {
             var divisor = input.Lines.Count < ReservedLines ? 1 : 2;
             var bytes = _bytes + entry.LineLength + entry.MetadataLength;
-            if (_lines >= LinesMax / divisor || bytes > BytesMax / divisor) return;
+            if (_lines >= LinesMax / divisor || bytes > BytesMax / divisor) return false;
             (_lines, _bytes) = (_lines + 1, bytes);
             input.Lines.Add(new SampledLine(
                 arrival, entry.Timestamp, entry.Labels, batch.Line(entry).ToArray(), batch.Metadata(entry).ToArray()));
         }
+
+        return true;
     }
 }

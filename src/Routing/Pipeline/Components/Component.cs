@@ -27,6 +27,13 @@ public interface IComponentHost
     /// between listeners.</summary>
     internal PortTable Ports => new();
 
+    /// <summary>Null if the host has no graph.</summary>
+    internal StartGate? StartGate => null;
+
+    /// <summary>The component's place at the <see cref="StartGate"/>. Null unless it is a source with a
+    /// position.</summary>
+    internal GatedSource? Gated => null;
+
     /// <summary>Publishes new exports. Components that use them are evaluated again. Equal exports change
     /// nothing.</summary>
     void Export(object exports);
@@ -77,7 +84,7 @@ public interface IComponentHost
 
 /// <summary>Thrown if a component's arguments have the right types but cannot be applied. The component keeps its
 /// previous arguments.</summary>
-public sealed class ComponentException(string message) : Exception(message)
+public sealed class ComponentException(string message, Exception? cause = null) : Exception(message, cause)
 {
     internal ComponentException(Fault fault)
         : this(fault.Message) => Fault = fault;

@@ -55,7 +55,7 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         }
     }
 
-    public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
+    public virtual async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {
         foreach (var inlet in _inlets) await inlet.ReleaseAsync(ending, cancel);
     }
@@ -129,11 +129,13 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
 
     private volatile bool _hasRest; // part of a split batch is still unsent
     private PartGrowth _growth;
+    private bool _hasSkimmed;
 
     public override bool HoldsLines => _hasRest || base.HoldsLines;
 
     /// <summary>The source component that sends through this fan-out. A source sets it so that <c>weir config plan</c>
-    /// can sample its lines, and so that its batches are split for rate limits. Null inside the pipeline.</summary>
+    /// can sample its lines, its batches are split for rate limits, and it waits at the <see cref="StartGate"/>. Null
+    /// inside the pipeline.</summary>
     internal IComponentHost? Source { get; init; }
 
     /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
@@ -149,6 +151,43 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
     }
 
     public override ValueTask SendAsync(LogBatch batch, CancellationToken cancel)
+    {
+        var gated = Source?.Gated;
+        return gated is { IsHeld: true } ? SendAfterGateAsync(gated, batch, cancel) : SendNowAsync(batch, cancel);
+    }
+
+    public override ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
+    {
+        // A source that has skimmed lines must not consider their log finished. It waits until it is replaced.
+        if (!ending || !_hasSkimmed) return base.ReleaseAsync(ending, cancel);
+        return new ValueTask(Task.Delay(Timeout.InfiniteTimeSpan, Source!.Time, cancel));
+    }
+
+    private async ValueTask SendAfterGateAsync(GatedSource source, LogBatch batch, CancellationToken cancel)
+    {
+        bool isPassed;
+        try
+        {
+            isPassed = await source.Gate.WaitAsync(source, batch, cancel);
+        }
+        catch (OperationCanceledException)
+        {
+            Abandon(batch);
+            throw;
+        }
+
+        if (isPassed)
+        {
+            await SendNowAsync(batch, cancel);
+            return;
+        }
+
+        _hasSkimmed = true;
+        batch.Checkpoint = null; // never released, so the position stays before these lines
+        batch.Dispose();
+    }
+
+    private ValueTask SendNowAsync(LogBatch batch, CancellationToken cancel)
     {
         var linesMax = Source is null ? int.MaxValue : GetLinesMax();
         if (linesMax == int.MaxValue) return base.SendAsync(batch, cancel);

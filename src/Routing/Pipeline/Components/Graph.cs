@@ -1,7 +1,5 @@
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
-using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
@@ -42,6 +40,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
     /// <summary>Set after each change of the configuration.</summary>
     internal Signal Loaded { get; } = new();
+
+    internal StartGate StartGate { get; } = new(events.Sampler);
 
     /// <summary>Loads a configuration, replacing the current one.</summary>
     /// <param name="plans">In evaluation order.</param>
@@ -133,6 +133,19 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         .. _delayed.Select(late => new ConfiguredComponent(late.Id, null, null)),
     ];
 
+    /// <summary>Opens the <see cref="StartGate"/> for the whole node. Sources that have skimmed lines are replaced, so
+    /// that they read those lines again.</summary>
+    internal Task ReleaseSourcesAsync(CancellationToken cancel) => RunBetweenLoadsAsync(async () =>
+    {
+        StartGate.Open(StartGate.WholeNode);
+        if (!_nodes.Any(node => node.HasSkimmed)) return;
+        var errors = LoadError.Render(await ReplaceAsync(_plan, cancel));
+        if (errors.Count == 0) return;
+        events.Log.Write(LogSeverity.Error, "config",
+            "the configuration no longer loads, and some sources wait: fix the error and run `weir reload`",
+            new LogField("error", errors[0]));
+    }, cancel);
+
     /// <summary>Runs an action during which no component starts or stops.</summary>
     internal async Task RunBetweenLoadsAsync(Func<Task> run, CancellationToken cancel)
     {
@@ -196,7 +209,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     private async Task<IReadOnlyList<LoadError>> ReplaceAsync(
         PlanGraph planGraph, CancellationToken cancel, bool isTrial = false)
     {
-        var change = new Change();
+        var change = new GraphChange();
         var isComplete = false;
         using var typeChanges = events.Metrics.AllowTypeChanges();
         try
@@ -233,7 +246,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
     }
 
-    private async Task PrepareAsync(ComponentPlan plan, Change change, CancellationToken cancel)
+    private async Task PrepareAsync(ComponentPlan plan, GraphChange change, CancellationToken cancel)
     {
         if (TryDelay(plan, change)) return;
         // A component that refers to one that could not be created is skipped, without an error of its own.
@@ -247,8 +260,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             return;
         }
 
-        if (_byId.TryGetValue(plan.Id, out var known)
-            && (!plan.IsModule || OptionEquality.AreEqual(known.Options, options)))
+        if (_byId.TryGetValue(plan.Id, out var known) && !known.MustBeReplaced(options))
         {
             change.Next.Add(plan.Id, known);
             change.Kept.Add((known, options));
@@ -259,7 +271,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync)
         {
             ListGraph = ListIdsAsync, ListConfigured = ListConfigured, UnlistedDiscoveries = change.Unlisted[plan.Id],
-            Ports = _ports,
+            Ports = _ports, StartGate = StartGate,
         };
         change.Made.Add(made);
         var isMade = await TryMakeAsync(made, options, change.Errors, cancel);
@@ -267,7 +279,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     }
 
     /// <summary>Leaves a component out for now if it needs exports that are still to come.</summary>
-    private bool TryDelay(ComponentPlan plan, Change change)
+    private bool TryDelay(ComponentPlan plan, GraphChange change)
     {
         if (plan.References.Select(change.FindLate).FirstOrDefault(one => one is not null) is not { } late)
             return false;
@@ -281,7 +293,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     }
 
     /// <summary>Switches to the new configuration. This step cannot be cancelled.</summary>
-    private async Task SwitchAsync(Change change, GraphPlan plan)
+    private async Task SwitchAsync(GraphChange change, GraphPlan plan)
     {
         var next = new List<GraphNode>(plan.Components.Count);
         var delayed = new List<ComponentState>();
@@ -315,9 +327,12 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             node.Reloaded();
         }
 
+        // A source must have stopped before its replacement starts, because they share their positions.
+        var replaced = gone.FindAll(node => !node.Plan.IsModule && _byId.ContainsKey(node.Id));
+        foreach (var node in replaced) await node.DisposeAsync();
         foreach (var node in change.Made)
             if (running.Contains(node)) node.Start();
-        foreach (var node in gone)
+        foreach (var node in gone.Except(replaced))
         {
             await node.DisposeAsync();
             if (!_byId.ContainsKey(node.Id)) events.ComponentRemoved(node.Id);
@@ -355,45 +370,5 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
         else node.Refused(string.Join("; ", result.Errors));
         _metrics.Evaluated(node.Id, started);
-    }
-
-    /// <summary>The state of a configuration that is being loaded.</summary>
-    private sealed class Change
-    {
-        private int _known;
-
-        /// <summary>The new components by id. A value is null if the component is delayed or has failed.</summary>
-        public Dictionary<string, GraphNode?> Next { get; } = new(StringComparer.Ordinal);
-
-        public List<GraphNode> Made { get; } = [];
-
-        public List<(GraphNode Node, object Options)> Kept { get; } = [];
-
-        public Dictionary<string, IReadOnlyList<string>> Unlisted { get; } = new(StringComparer.Ordinal);
-
-        public List<LoadError> Errors { get; } = [];
-
-        /// <summary>The ids of delayed components, each with the component whose exports it waits for.</summary>
-        public Dictionary<string, GraphNode> Delayed { get; } = new(StringComparer.Ordinal);
-
-        /// <returns>The component with this id if its first exports are missing, or else the component that it waits
-        /// for. Null if neither applies.</returns>
-        public GraphNode? FindLate(string id) =>
-            Next.GetValueOrDefault(id) is { IsLate: true } late ? late : Delayed.GetValueOrDefault(id);
-
-        public List<PortClaim> ListPortClaims(HashSet<GraphNode> running) =>
-        [
-            .. Kept.Concat(Made.Select(node => (Node: node, Options: node.Options!)))
-                .Where(next => running.Contains(next.Node))
-                .SelectMany(next => PortClaim.FindAll(next.Node.Id, next.Options)),
-        ];
-
-        /// <returns>The number of components that the last planning pass has added.</returns>
-        public int TakeRound()
-        {
-            var added = Next.Count - _known;
-            _known = Next.Count;
-            return added;
-        }
     }
 }

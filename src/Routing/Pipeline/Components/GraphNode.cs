@@ -29,6 +29,7 @@ internal sealed class GraphNode(
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ComponentHealth _health = new(plan.Id, time, events);
+    private readonly GatedSource? _gated;
     private IComponent? _component;
     private Task _running = Task.CompletedTask;
     private object? _exports;
@@ -48,6 +49,23 @@ internal sealed class GraphNode(
     public required PortTable Ports { get; init; }
 
     PortTable IComponentHost.Ports => Ports;
+
+    public required StartGate StartGate
+    {
+        get;
+        init
+        {
+            field = value;
+            if (ComponentKinds.HasPosition(Plan.Name)) _gated = new GatedSource(Id, value);
+        }
+    }
+
+    StartGate? IComponentHost.StartGate => StartGate;
+
+    GatedSource? IComponentHost.Gated => _gated;
+
+    /// <inheritdoc cref="GatedSource.HasSkimmed"/>
+    public bool HasSkimmed => _gated?.HasSkimmed == true;
 
     public ComponentPlan Plan { get; set; } = plan;
 
@@ -87,6 +105,16 @@ internal sealed class GraphNode(
         }
 
         return [.. unlisted];
+    }
+
+    /// <summary>Whether a load must create the component anew, instead of applying these arguments to it.</summary>
+    public bool MustBeReplaced(object options)
+    {
+        if (HasSkimmed) return true;
+        // A held source has already chosen and labelled a batch with its old arguments. A discovery would keep
+        // exporting its old targets until its next refresh.
+        var isHeld = StartGate.IsClosed(Id) && (_gated is not null || ComponentKinds.IsDiscovery(Plan.Name));
+        return (Plan.IsModule || isHeld) && !OptionEquality.AreEqual(Options, options);
     }
 
     public void NoteListed()

@@ -50,7 +50,7 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
         {
-            throw new ComponentException($"{shown} cannot be read: {FailureText.Of(fault)}");
+            throw new ComponentException($"{shown} cannot be read: {FailureText.Of(fault)}", fault);
         }
         catch (OperationCanceledException cancelled) when (!cancel.IsCancellationRequested)
         {
