@@ -14,13 +14,13 @@ public sealed class PodLogSourceTests : PodLogTrial
     [Fact]
     public async Task Empty_lines_are_sent()
     {
-        _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
+        Cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
         string[] lines = ["a", "", "b"];
-        foreach (var (index, line) in lines.Index()) _cluster.Write("web", Start.AddSeconds(index), line);
+        foreach (var (index, line) in lines.Index()) Cluster.Write("web", Start.AddSeconds(index), line);
 
         await StartAsync(Target("web"));
 
-        Assert.Equal(lines, await _receiver.LinesAsync(3));
+        Assert.Equal(lines, await Receiver.LinesAsync(3));
     }
 
     [Fact]
