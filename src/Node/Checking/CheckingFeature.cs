@@ -19,7 +19,7 @@ internal static class CheckingFeature
     public static IEnumerable<Command> CreateCommands(AdoptService? adoptService) =>
     [
         ValidateCommand.Create(new HostInspection(), adoptService), TestCommand.Create(),
-        DoctorCommand.Create(new HostInspection { ChecksNetwork = true }),
+        DoctorCommand.Create(new HostInspection()),
     ];
 
     /// <param name="reader">The reader with which the node loads its own configuration.</param>

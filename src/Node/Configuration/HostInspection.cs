@@ -56,12 +56,6 @@ internal sealed class HostInspection : IHostInspection
 
     public bool HasCollector(string name) => CollectorCatalog.IsBuilt(name);
 
-    /// <summary>Whether the configuration will run in this network namespace. If not, the checks ignore this machine's
-    /// IP addresses.</summary>
-    public bool ChecksNetwork { get; init; }
-
-    public bool IsDualStack => ChecksNetwork && HostAddresses.OfProcess.IsDualStack;
-
     public bool HasFolder(string path) => Directory.Exists(path);
 
     public int? CountFiles(string glob)

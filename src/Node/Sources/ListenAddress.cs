@@ -28,7 +28,7 @@ internal sealed record ListenAddress(string Host, int Port)
     /// <exception cref="SocketException">The host name cannot be resolved.</exception>
     public async Task<IPEndPoint> ResolveAsync(CancellationToken cancel)
     {
-        if (Host.Length == 0) return new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, Port);
+        if (Host.Length == 0) return new IPEndPoint(IPAddress.IPv6Any, Port);
         if (IPAddress.TryParse(Host, out var address)) return new IPEndPoint(address, Port);
         var addresses = await Dns.GetHostAddressesAsync(Host, cancel);
         // Prefer IPv4 if the name has both kinds of address, as most programs do.
@@ -45,17 +45,12 @@ internal sealed record ListenAddress(string Host, int Port)
     {
         systemd ??= HandedSockets.OfProcess;
         if (systemd.Find(endpoint, type) is { } handed) return handed;
-        var bound = HostAddresses.OfProcess.Resolve(endpoint);
-        var socket = new Socket(bound.AddressFamily, type, protocol);
         try
         {
-            if (bound.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
-            socket.Bind(bound);
-            return socket;
+            return BindFirst(ListCandidates(endpoint, Socket.OSSupportsIPv6), type, protocol);
         }
         catch (SocketException failed)
         {
-            socket.Dispose();
             if (failed.SocketErrorCode != SocketError.AddressAlreadyInUse
                 || systemd.FindOther(endpoint, type) is not { } other) throw;
             var setting = type == SocketType.Stream ? "ListenStream" : "ListenDatagram";
@@ -64,6 +59,34 @@ internal sealed record ListenAddress(string Host, int Port)
         }
     }
 
+    /// <summary>Lists the addresses to try for a configured one. As in Go, both wildcards mean all addresses of both
+    /// families. <c>0.0.0.0</c> still gets IPv4 if another socket has the port for IPv6.</summary>
+    internal static IPEndPoint[] ListCandidates(IPEndPoint configured, bool hasIPv6)
+    {
+        var isIPv4Wildcard = configured.Address.Equals(IPAddress.Any);
+        if (!isIPv4Wildcard && !configured.Address.Equals(IPAddress.IPv6Any)) return [configured];
+        if (!hasIPv6) return [new IPEndPoint(IPAddress.Any, configured.Port)];
+        return isIPv4Wildcard ? [new IPEndPoint(IPAddress.IPv6Any, configured.Port), configured] : [configured];
+    }
+
     public override string ToString() =>
         Host.Contains(':', StringComparison.Ordinal) && !Host.StartsWith('[') ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+
+    private static Socket BindFirst(ReadOnlySpan<IPEndPoint> candidates, SocketType type, ProtocolType protocol)
+    {
+        var address = candidates[0];
+        var socket = new Socket(address.AddressFamily, type, protocol);
+        try
+        {
+            if (address.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
+            socket.Bind(address);
+            return socket;
+        }
+        catch (SocketException)
+        {
+            socket.Dispose();
+            if (candidates.Length == 1) throw;
+            return BindFirst(candidates[1..], type, protocol);
+        }
+    }
 }

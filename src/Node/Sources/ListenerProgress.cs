@@ -58,7 +58,7 @@ internal sealed class ListenerProgress(TimeProvider time)
     /// <summary>Records that a sender was told to retry, because the pipeline is behind.</summary>
     public void Defer() => Extend(ref _deferred, ComponentFaults.Lagging.Create(), DeferralGapMax);
 
-    /// <summary>Records that a connection was closed unread, because too many are open.</summary>
+    /// <summary>Records that a connection was closed, because too many are open.</summary>
     public void Overflow(string address, int limit) =>
         Extend(ref _overflowed, ListenerFaults.TooManyConnections.Create(address).With("limit", limit), Sustained);
 

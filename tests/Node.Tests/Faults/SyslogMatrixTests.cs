@@ -44,7 +44,7 @@ public sealed class SyslogMatrixTests : ReceiverTrial
         await ListenAsync(Source("tcp"));
         var senders = Enumerable.Range(0, Weir.Node.Sources.Syslog.TcpListener.ConnectionsMax + 1)
             .Select(_ => Connect("tcp")).ToList();
-        await senders[^1].ReceiveAsync(new byte[1]).WaitAsync(Signals.Patience);
+        await Task.WhenAny(senders.Select(sender => sender.ReceiveAsync(new byte[1]))).WaitAsync(Signals.Patience);
         senders.ForEach(sender => sender.Dispose());
 
         await ExpectProblemsAsync("listener.too_many_connections");

@@ -20,7 +20,7 @@ public sealed class AddedSourceTests
 {
     private readonly ConfigurationReader _reader = new(
         Stability.Experimental, new ConfigurationFormat(),
-        new BrokenConfigurationTests.ScriptedHost { IsDualStack = true })
+        new BrokenConfigurationTests.ScriptedHost())
     {
         Catalog = ComponentCatalog.Scan(
             typeof(Graph).Assembly, typeof(ConfigurationReader).Assembly, typeof(PostcardOptions).Assembly),
@@ -47,7 +47,7 @@ public sealed class AddedSourceTests
     }
 
     [Theory]
-    [InlineData("0.0.0.0:514", "tcp", "ipv4-only-listener")]
+    [InlineData("0.0.0.0:514", "udp", "port-clash")]
     [InlineData("127.0.0.1:514", "udp", "port-clash")]
     [InlineData("127.0.0.1:515", "udp", "")]
     public void The_doctor_checks_its_address(string address, string syslogProtocol, string expected)

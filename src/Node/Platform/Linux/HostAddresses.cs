@@ -11,10 +11,10 @@ internal sealed class HostAddresses(string folder)
     public static HostAddresses OfProcess { get; } = new("/proc/self/net");
 
     /// <summary>Whether this host has both IPv4 and global IPv6 addresses. Clients can then reach the host over IPv6,
-    /// but a listener on 0.0.0.0 does not accept their connections.</summary>
+    /// but an admin endpoint on 0.0.0.0 does not accept their connections.</summary>
     public bool IsDualStack => HasGlobalIPv6() && !HasOnlyLoopbackIPv4();
 
-    /// <summary>The address to bind for a configured one. On a host without IPv4, 0.0.0.0 becomes [::], which accepts
+    /// <summary>The address to bind for the admin endpoint. On a host without IPv4, 0.0.0.0 becomes [::], which accepts
     /// both families. Elsewhere it stays IPv4, so that no port opens where a firewall may cover only IPv4.</summary>
     public IPEndPoint Resolve(IPEndPoint configured) =>
         configured.Address.Equals(IPAddress.Any) && Socket.OSSupportsIPv6 && HasOnlyLoopbackIPv4()

@@ -14,9 +14,11 @@ internal sealed class ConnectionBacklog : IDisposable
     private long _sent;
     private long _reported;
 
-    public ConnectionBacklog(Socket socket, ListenerProgress progress)
+    public ConnectionBacklog(SenderSocket sender, ListenerProgress progress)
     {
-        (_socket, _progress, _sender) = (socket, progress, $"{socket.RemoteEndPoint}");
+        _socket = sender.Socket;
+        _progress = progress;
+        _sender = $"{sender.Remote}";
         _tracked = progress.Track(Measure);
     }
 

@@ -50,15 +50,15 @@ public sealed record SyslogSourceOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         foreach (var listener in Listeners.Where((_, index) => IsDuplicate(index)))
-            problems.Warn("listener", $"a second one on {listener.Address} is ignored", "give each its own port");
+            problems.AddUnusable("listener", $"a second one on {listener.Address} is ignored", "use another port");
     }
 
     /// <summary>Whether an earlier listener has the same protocol and address. Port 0 is never a duplicate, because the
-    /// system chooses a port.</summary>
+    /// system chooses a port. Nor is an address that is not known yet.</summary>
     private bool IsDuplicate(int index)
     {
         var listener = Listeners[index];
-        return !listener.Address.EndsWith(":0", StringComparison.Ordinal)
+        return listener.Address.Length > 0 && !listener.Address.EndsWith(":0", StringComparison.Ordinal)
             && Listeners.Take(index).Any(other =>
                 other.Protocol == listener.Protocol && other.Address == listener.Address);
     }
@@ -75,11 +75,11 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     [Argument("protocol")]
     public ListenerProtocol Protocol { get; init; }
 
-    /// <summary>TCP connections without a message for this long are closed. 0 means 120 s.</summary>
+    /// <summary>TCP connections without a message for this long are closed. 0 means that they stay open.</summary>
     [Range(Min = "0s"), Clamped]
     [Argument("idle_timeout")]
     [Wait]
-    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(120);
+    public TimeSpan IdleTimeout { get; init; }
 
     /// <summary>Whether each structured data parameter is available to the relabeling rules, as the label
     /// <c>__syslog_message_sd_ID_NAME</c>.</summary>
@@ -143,8 +143,6 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     ListenerArguments IListenerOptions.Listener => new("address", IsUdp: Protocol == ListenerProtocol.Udp);
 
     internal int MessageBytes => MessageBytesMax == 0 ? 8192 : MessageBytesMax;
-
-    internal TimeSpan Idle => IdleTimeout == TimeSpan.Zero ? TimeSpan.FromSeconds(120) : IdleTimeout;
 
     /// <summary>The byte that ends each raw message. Null if the framing is detected from the sender's first
     /// byte.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -16,7 +15,7 @@ internal sealed class TcpListener(
     SyslogContext context, ListenerProgress progress, Supervisor supervisor, ListenSocket socket,
     Func<SyslogForm> form)
 {
-    /// <summary>Maximum number of connections per listener. Further connections are closed at once.</summary>
+    /// <summary>Maximum number of connections per listener. A further one replaces the longest idle one.</summary>
     public const int ConnectionsMax = 1024;
 
     /// <summary>The listen backlog. It has room for all senders reconnecting after a restart. The kernel caps it at
@@ -31,7 +30,8 @@ internal sealed class TcpListener(
     /// <summary>A failed connection is never restarted, because the sender opens a new one.</summary>
     private static readonly RestartPolicy Never = new(0, TimeSpan.Zero, TimeSpan.Zero, TimeSpan.MaxValue);
 
-    private readonly HashSet<Task> _connections = [];
+    private readonly List<(SenderSocket Sender, Task Serving)> _connections = [];
+    private readonly List<Task> _ending = []; // connections that have made room, and may still hand over their lines
 
     // Set once a sender has reset a connection after sending lines. New connections are then read without pauses: a
     // pause delays ACKs, so lines wait in the sender's kernel, which discards them at a reset.
@@ -50,27 +50,25 @@ internal sealed class TcpListener(
         {
             while (true)
             {
-                var accepted = await socket.Socket.AcceptAsync(socket.Token);
-                _connections.RemoveWhere(connection => connection.IsCompleted);
-                if (_connections.Count < ConnectionsMax)
+                var sender = new SenderSocket(await socket.Socket.AcceptAsync(socket.Token), context.Host.Time);
+                _connections.RemoveAll(connection => connection.Serving.IsCompleted);
+                _ending.RemoveAll(serving => serving.IsCompleted);
+                if (_connections.Count >= ConnectionsMax && !TryMakeRoom())
                 {
-                    _connections.Add(supervisor
-                        .CreateChild($"{accepted.RemoteEndPoint}", "connection", $"{context.Host.Id} connection")
-                        .RunAsync(stop => ServeAsync(accepted, tls, stop), Never, all.Token));
+                    sender.Socket.Dispose();
+                    ReportOverflow(sender);
                     continue;
                 }
 
-                accepted.Dispose();
-                context.Metrics.ClosedForTooMany.Increment();
-                progress.Overflow(form().Options.Address, ConnectionsMax);
-                context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id,
-                    "too many connections: closed a new connection", new LogField("connections", ConnectionsMax));
+                _connections.Add((sender, supervisor
+                    .CreateChild($"{sender.Remote}", "connection", $"{context.Host.Id} connection")
+                    .RunAsync(stop => ServeAsync(sender, tls, stop), Never, all.Token)));
             }
         }
         finally
         {
             socket.Release();
-            var ended = Task.WhenAll(_connections);
+            var ended = Task.WhenAll(_connections.Select(connection => connection.Serving).Concat(_ending));
             if (socket.HasSuccessor)
             {
                 await ended.WaitAsync(ReconnectTime, context.Host.Time)
@@ -82,14 +80,44 @@ internal sealed class TcpListener(
         }
     }
 
-    private async Task ServeAsync(Socket accepted, ListenerTls? tls, CancellationToken cancel)
+    /// <summary>Ends a connection that was never used, or else the one that has been silent for the longest.</summary>
+    /// <returns>False if no connection is idle, as under backpressure.</returns>
+    private bool TryMakeRoom()
+    {
+        if (_ending.Count >= ConnectionsMax) return false;
+        var idle = _connections.Where(connection => connection.Sender.Silence is not null)
+            .OrderByDescending(connection => (connection.Sender.IsUnused, connection.Sender.Silence));
+        foreach (var connection in idle)
+        {
+            var isUnused = connection.Sender.IsUnused;
+            if (!connection.Sender.TryEnd()) continue;
+            _connections.Remove(connection);
+            _ending.Add(connection.Serving);
+            if (isUnused) context.Metrics.ClosedForIdleness.Increment();
+            else ReportOverflow(connection.Sender);
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Reports a sender whose connection was closed for lack of room. It may lose its next line.</summary>
+    private void ReportOverflow(SenderSocket closed)
+    {
+        context.Metrics.ClosedForTooMany.Increment();
+        progress.Overflow(form().Options.Address, ConnectionsMax);
+        context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "too many connections: closed one",
+            new LogField("sender", $"{closed.Remote}"), new LogField("connections", ConnectionsMax));
+    }
+
+    private async Task ServeAsync(SenderSocket sender, ListenerTls? tls, CancellationToken cancel)
     {
         context.Metrics.Connections.Add(1L);
-        var sender = "";
+        var accepted = sender.Socket;
+        var address = sender.Remote.Address;
         try
         {
-            var address = ((IPEndPoint)accepted.RemoteEndPoint!).Address;
-            sender = address.ToString();
+            sender.EnableKeepAlive();
             await using var plain = new PacedSocketStream(accepted, ReadTick.For(context.Host.Time))
             {
                 MayPause = !_hasResettingSender,
@@ -97,13 +125,13 @@ internal sealed class TcpListener(
             var peer = await context.Peers.FindAsync(address, form().NamesPeers, cancel);
             Stream stream = tls is null ? plain : await HandshakeAsync(plain, tls, cancel);
             await using var moving = socket.Token.Register(() => AskToReconnect(accepted));
-            using var backlog = new ConnectionBacklog(accepted, progress);
-            await ReadAsync(new SyslogConnection(context, backlog, plain, stream, peer, form), backlog, cancel);
+            using var backlog = new ConnectionBacklog(sender, progress);
+            await ReadAsync(new SyslogConnection(context, sender, backlog, plain, stream, peer, form), backlog, cancel);
         }
         catch (Exception refused) when (refused is AuthenticationException or TimeoutException)
         {
             context.Metrics.ClosedForTls.Increment();
-            if (refused is AuthenticationException) progress.FailHandshake(sender, FailureText.Of(refused));
+            if (refused is AuthenticationException) progress.FailHandshake($"{address}", FailureText.Of(refused));
             context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "a TLS handshake failed",
                 new LogField("reason", FailureText.Of(refused)));
         }

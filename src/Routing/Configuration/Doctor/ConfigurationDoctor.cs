@@ -37,7 +37,8 @@ public static class ConfigurationDoctor
 
     /// <summary>Whether a finding means that lines are not read or go nowhere, which nobody would notice
     /// otherwise.</summary>
-    public static bool MattersWhileRunning(string code) => code is DeadEndCheck.Code or UnsetVariableCheck.Code;
+    public static bool MattersWhileRunning(string code) =>
+        code is DeadEndCheck.Code or UnsetVariableCheck.Code or Diagnostic.Unusable;
 
     private static IReadOnlyList<IConfigurationCheck> RunningChecksOn(IHostInspection host) =>
         [new EmptySourceCheck(), new UnsetVariableCheck(host)];
@@ -48,7 +49,7 @@ public static class ConfigurationDoctor
         new PlaceholderHostCheck(), new EmptySourceCheck(),
         new DeadEndCheck(role), new NeverMatchingCheck(), new UnanchoredCheck(), new DuplicateEndpointCheck(),
         new PlainSecretCheck(), new OpenListenerCheck(), new PortClashCheck(), new NamelessSeriesCheck(),
-        new OtlpEndpointCheck(), new Ipv4ListenerCheck(host),
+        new OtlpEndpointCheck(),
         new DockerSocketCheck(host), new JournalAccessCheck(host), new PathMatchCheck(host),
         new CollectorCheck(host), new KernelFolderCheck(host), new ScrapeCheck(),
         new WriterRulesCheck(), new TenantEndpointsCheck(), new UrlUserCheck(),

@@ -43,7 +43,7 @@ internal static class SourceFields
     [
         new("listen_address", Text, "address") { IsRequired = true },
         new("listen_protocol", Word, "protocol") { Default = "tcp", Words = ["tcp", "udp"] },
-        new("idle_timeout", Duration) { Default = "120s" },
+        new("idle_timeout", Duration) { Default = "0s" },
         new("label_structured_data", Flag) { Default = "false" }, Labels, Incoming,
         new("use_rfc5424_message", Flag) { Default = "false" },
         new("syslog_format", Word) { Default = "rfc5424", Words = ["rfc5424", "rfc3164"], FallsBack = true },

@@ -101,9 +101,9 @@ internal static class ListenerFaults
 
     public static readonly FaultKind TooManyConnections = new("listener.too_many_connections", FaultLevel.Error)
     {
-        Meaning = "In the last minute, a syslog listener closed a new connection because it had reached its limit.",
-        Cause = "{subject} closes new connections, because {limit} are open",
-        Remedy = "lower idle_timeout, or spread the senders over more listeners",
+        Meaning = "In the last minute, a syslog listener closed a sender's connection to stay within its limit.",
+        Cause = "{subject} closes connections, because {limit} are open; their senders may lose lines",
+        Remedy = "spread the senders over more listeners",
         Effect = HealthEffect.Degraded,
     };
 }

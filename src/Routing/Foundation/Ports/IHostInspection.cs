@@ -21,9 +21,6 @@ public interface IHostInspection
 
     bool HasFolder(string path);
 
-    /// <summary>Whether the host has both IPv4 and IPv6 addresses, besides loopback and link-local IPv6.</summary>
-    bool IsDualStack => false;
-
     /// <returns>How many files the glob matches now; null when it is malformed.</returns>
     int? CountFiles(string glob);
 

@@ -171,30 +171,6 @@ public sealed class BrokenConfigurationTests : CommandTrial
     }
 
     [Theory]
-    [InlineData(true, 3)]
-    [InlineData(false, 0)]
-    public void Listeners_on_the_IPv4_wildcard_get_a_hint_on_a_dual_stack_host(bool isDualStack, int expected)
-    {
-        var host = new ScriptedHost { IsDualStack = isDualStack };
-        var reader = new ConfigurationReader(Stability.GenerallyAvailable, new ConfigurationFormat(), host);
-
-        var read = reader.ReadFiles([new SourceFile("c.alloy", """
-            loki.source.gelf "default" { forward_to = [] }
-            loki.source.syslog "s" {
-              listener { address = "0.0.0.0:514" }
-              listener { address = "[::]:515" }
-              forward_to = []
-            }
-            loki.source.api "a" {
-              http { listen_address = "0.0.0.0" }
-              forward_to = []
-            }
-            """)]);
-
-        Assert.Equal(expected, read.Findings.Count(finding => finding.Code == "ipv4-only-listener"));
-    }
-
-    [Theory]
     [InlineData("ann@", "sigv4 { region = \"eu-west-1\" }", 1)]
     [InlineData("ann:word@", "azuread { managed_identity { client_id = \"" + ClientId + "\" } }", 1)]
     [InlineData("", "sigv4 { region = \"eu-west-1\" }", 0)]
@@ -233,8 +209,6 @@ public sealed class BrokenConfigurationTests : CommandTrial
         public bool HasVariable(string name) => !name.StartsWith("WEIR_TEST_", StringComparison.Ordinal);
 
         public bool HasCollector(string name) => name != "perf";
-
-        public bool IsDualStack { get; init; }
 
         public bool HasFolder(string path) => path == "/rootfs";
 

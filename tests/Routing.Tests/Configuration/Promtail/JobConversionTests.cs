@@ -236,9 +236,9 @@ public sealed class JobConversionTests
         + "| labels = { | job = \"x\", | } | legacy_position { "
         + "| file = \"/var/log/positions.yaml\" | name = \"j\" | }")]
     [InlineData("syslog: {listen_address: ':1514', listen_protocol: udp, label_structured_data: yes, labels: {a: b}, "
-        + "idle_timeout: 60s, use_incoming_timestamp: true, max_message_length: 8192, tls_config: {cert_file: /c}}",
+        + "idle_timeout: 120s, use_incoming_timestamp: true, max_message_length: 8192, tls_config: {cert_file: /c}}",
         "loki.source.syslog",
-        "listener { | address = \":1514\" | protocol = \"udp\" | idle_timeout = \"60s\" "
+        "listener { | address = \":1514\" | protocol = \"udp\" | idle_timeout = \"120s\" "
         + "| label_structured_data = true | labels = { | a = \"b\", | } | use_incoming_timestamp = true "
         + "| tls_config { | cert_file = \"/c\" | } | }")]
     [InlineData("windows_events: {eventlog_name: App, xpath_query: '*', bookmark_path: ./b.xml, locale: 1033}",
