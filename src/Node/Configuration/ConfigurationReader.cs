@@ -120,6 +120,18 @@ internal sealed record ReadConfiguration(
         };
     }
 
+    /// <summary>Returns the configuration as a check or a reload judges it, for which the settings of
+    /// <see cref="Diagnostic.Unusable"/> are errors.</summary>
+    public ReadConfiguration ToStrict()
+    {
+        if (Findings.All(finding => finding.Code != Diagnostic.Unusable)) return this;
+        var strict = Of(null, [.. Findings.Select(finding => finding.ToStrict())]);
+        return this with
+        {
+            Plans = null, Errors = strict.Errors, Warnings = strict.Warnings, Findings = strict.Findings,
+        };
+    }
+
     private static List<string> Rendered(IEnumerable<Diagnostic> findings, DiagnosticSeverity severity) =>
     [
         .. findings.Where(finding => finding.Severity == severity)

@@ -26,6 +26,6 @@ internal sealed class ForeignConfigurationReader
                 "put it in the writers' configuration, or in the host's local file");
         }
 
-        return (loaded?.Components ?? [], ReadConfiguration.Of(null, diagnostics.Sorted()).Errors);
+        return (loaded?.Components ?? [], ReadConfiguration.Of(null, diagnostics.Sorted()).ToStrict().Errors);
     }
 }

@@ -80,10 +80,17 @@ internal sealed class LiveConfiguration(
         try
         {
             next ??= read();
+            var isReload = state.InForce is not null;
+            if (isReload) next = next.ToStrict();
+            var warnings = new LoadWarnings(next, isStrict: isReload);
+            var errors = next.Plans is null ? next.Errors : await node.Graph.LoadAsync(warnings.Plan, cancel);
+            next = next.AddFindings(warnings.End());
             foreach (var warning in next.Warnings)
                 node.Log.Write(LogSeverity.Warn, "config", "configuration warning", new LogField("warning", warning));
-            var errors = next.Plans is null ? next.Errors : await node.Graph.LoadAsync(next.Plan, cancel);
-            _failed = errors.Count > 0 ? new FailedLoad(next.Digest, errors[0]) : null;
+
+            // Errors in the text are found again when it is read, and unusable settings do not prevent a start.
+            var failsStart = errors.Count > 0 && next.Plans is not null && !warnings.HasRejected;
+            _failed = failsStart ? new FailedLoad(next.Digest, errors[0]) : null;
             if (errors.Count > 0) return errors;
             _disabled = [.. next.Disabled.Select(StateOf)];
             state.Taken(next);

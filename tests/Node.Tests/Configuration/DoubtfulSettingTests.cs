@@ -24,7 +24,6 @@ public sealed class DoubtfulSettingTests
 
     [Theory]
     [InlineData("loki.process", Nowhere + "stage.drop { expression = `{{ .name | contains(\"noisy\") }}` }")]
-    [InlineData("loki.process", Nowhere + "stage.json { expressions = {a = `lenght(b)`} }")]
     [InlineData("loki.process", Nowhere + "stage.pack { labels = [`_entry`] }")]
     [InlineData("loki.write", "endpoint { " + Url + "batch_wait = `0s` }")]
     [InlineData("loki.write", "endpoint { " + Url + "max_backoff_period = `100ms` }")]
@@ -35,22 +34,37 @@ public sealed class DoubtfulSettingTests
     [InlineData("loki.source.file", Targets + "tail_from_end = true; decompression { enabled = true; format = `gz` }")]
     [InlineData("loki.source.journal", Nowhere + "path = `journal`")]
     [InlineData("loki.source.api", Nowhere + "max_send_message_size = `1GiB`")]
-    [InlineData("loki.source.syslog", Nowhere + "listener { address = `:514` }; listener { address = `:514` }")]
     [InlineData("loki.source.syslog", Nowhere + "listener { address = `:514`; protocol = `udp`; tls_config { } }")]
     [InlineData("discovery.docker", "host = `unix:///run/docker.sock`; refresh_interval = `500ms`")]
     [InlineData("discovery.dns", "names = []")]
     [InlineData("discovery.file", "files = [`/etc/targets/*`]")]
     [InlineData("discovery.kubernetes", "role = `pod`; selectors { role = `service` }")]
-    [InlineData("prometheus.scrape", Targets + "scheme = ``")]
     [InlineData("prometheus.exporter.unix", "rootfs_path = ``")]
-    [InlineData("otelcol.receiver.otlp", "output { }")]
     [InlineData("otelcol.receiver.otlp", "grpc { max_recv_msg_size = `1GiB` }; output { }")]
     public void A_component_loads_with_a_warning(string component, string body)
     {
         var read = Reader.Read([new SourceFile("test.alloy", Write(component, body))]);
 
         Assert.Equal(DiagnosticSeverity.Warning, Assert.Single(read.Findings).Severity);
+        Assert.NotNull(read.ToStrict().Plans);
+    }
+
+    [Theory]
+    [InlineData("prometheus.scrape", Targets + "scheme = ``")]
+    [InlineData("otelcol.receiver.otlp", "output { }")]
+    [InlineData("loki.process", Nowhere + "stage.json { expressions = {a = `lenght(b)`} }")]
+    [InlineData("loki.process", Nowhere + "stage.multiline { firstline = `` }")]
+    [InlineData("loki.enrich", Targets + "target_match_label = ``")]
+    [InlineData("loki.source.syslog", Nowhere + "listener { address = `:514` }; listener { address = `:514` }")]
+    [InlineData("otelcol.processor.probabilistic_sampler", "attribute_source = `record`; output { }")]
+    public void A_component_that_cannot_work_starts_with_a_warning_but_fails_a_check(string component, string body)
+    {
+        var read = Reader.Read([new SourceFile("test.alloy", Write(component, body))]);
+
         Assert.NotNull(read.Plans);
+        Assert.Equal(Diagnostic.Unusable, Assert.Single(read.Doubts).Code);
+        Assert.Null(read.ToStrict().Plans);
+        Assert.Single(read.ToStrict().Errors);
     }
 
     [Theory]

@@ -58,7 +58,7 @@ internal static class ValidateCommand
             };
             var read = isOffline ? CreateReader(role.Read(parsed)).ReadPath(name)
                 : Read(name, role.Read(parsed) ?? FleetRoles.FindLocal(service?.Node), CreateReader, streams.Error);
-            if (isOffline) read = AlertingTrial.Run(read, isOffline: true);
+            if (isOffline) read = AlertingTrial.Run(read.ToStrict(), isOffline: true);
             else read = await ComponentTrial.RunAsync(read, cancel);
             read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
             read = read.AddFindings([.. service?.Findings ?? [], .. VariableFindings.List(read, service, isOffline)]);

@@ -22,7 +22,7 @@ internal static class ComponentTrial
         "discovery.dns",
     ];
 
-    /// <returns>The configuration, with the errors for which a node would reject it.</returns>
+    /// <returns>The configuration, with the errors for which a reload would reject it.</returns>
     public static Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel) =>
         RunAsync(read, scratch: null, cancel);
 
@@ -31,12 +31,14 @@ internal static class ComponentTrial
     public static async Task<ReadConfiguration> RunAsync(
         ReadConfiguration read, ScratchFolder? scratch, CancellationToken cancel)
     {
-        read = AlertingTrial.Run(await TenantsFileTrial.RunAsync(read, cancel));
+        read = AlertingTrial.Run(await TenantsFileTrial.RunAsync(read.ToStrict(), cancel));
         // Skip the trial if a variable is unset: arguments that use it are empty here, but may have a value where the
         // configuration runs.
         if (read.Plans is null || read.Findings.Any(finding => finding.Code == UnsetVariable)) return read;
-        var errors = await FindErrorsAsync(read.Plan, scratch, cancel);
+        var warnings = new LoadWarnings(read, isStrict: true);
+        var errors = await FindErrorsAsync(warnings.Plan, scratch, cancel);
         if (TlsProblem(read.Plans) is { } problem) errors = [.. errors, problem];
+        read = read.AddFindings(warnings.End());
         return errors.Count == 0 ? read : Refuse(read, errors);
     }
 
@@ -94,7 +96,8 @@ internal static class ComponentTrial
 
     private static ReadConfiguration Refuse(ReadConfiguration read, IReadOnlyList<LoadError> errors)
     {
-        var found = errors.Select(error => ToFinding(read, error) with { Code = Code }).ToList();
+        var found = errors.Select(error => ToFinding(read, error))
+            .Select(finding => finding.Code == Diagnostic.Unusable ? finding : finding with { Code = Code }).ToList();
         var refused = ReadConfiguration.Of(null, [.. found, .. read.Findings]);
         return refused with { Warnings = read.Warnings, Files = read.Files };
     }

@@ -267,8 +267,9 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
                 + GoDuration.Format(ScrapeInterval), "shorten it, or scrape less often");
         }
 
-        if (Scheme.ToLowerInvariant() is not ("http" or "https"))
-            problems.Warn("scheme", "only targets with their own __scheme__ are scraped", "use http or https");
+        var isSchemeUsed = Targets.Count == 0 || !Targets.All(target => target.ContainsKey("__scheme__"));
+        if (isSchemeUsed && Scheme.ToLowerInvariant() is not ("http" or "https"))
+            problems.AddUnusable("scheme", "only targets with their own __scheme__ are scraped", "use http or https");
         if (EnableProtobufNegotiation && !IsTextFirst)
             problems.Add("enable_protobuf_negotiation", "cannot be combined with custom scrape_protocols");
         if (ScrapeProtocols.Count == 0) problems.Warn("scrape_protocols", "is empty, so the default is used");

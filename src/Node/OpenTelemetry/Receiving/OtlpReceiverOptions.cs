@@ -27,7 +27,7 @@ public sealed record OtlpReceiverOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Grpc is null && Http is null)
-            problems.Warn("http", "is missing, and so is grpc: nothing is received", "add grpc { } or http { }");
+            problems.AddUnusable("http", "is missing, and so is grpc: nothing is received", "add grpc { } or http { }");
         Check("grpc", Grpc?.Endpoint);
         Check("http", Http?.Endpoint);
 

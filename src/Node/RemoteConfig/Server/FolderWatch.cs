@@ -90,6 +90,7 @@ internal sealed class FolderWatch(
     {
         var file = TextFile.Read(path);
         if (_seen.GetValueOrDefault(path) == file.Text) return;
+        var isChange = _seen.ContainsKey(path);
         _seen[path] = file.Text;
         if (string.IsNullOrWhiteSpace(file.Text))
         {
@@ -99,6 +100,7 @@ internal sealed class FolderWatch(
         }
 
         var read = reader.ReadServed(file);
+        if (isChange) read = read.ToStrict();
         if (read.Plans is null)
         {
             Refuse(path, read.Errors[0], string.Join("\n\n", read.Errors));

@@ -76,9 +76,9 @@ internal sealed record FileLogOptions : IValidated
     [Argument("poll_interval")]
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Has no effect: positions are always kept, in the spool.</summary>
+    /// <summary>The storage in which Alloy kept its offsets. A file without a position in the spool resumes from
+    /// there. Weir's own positions are always kept in the spool.</summary>
     [Argument("storage")]
-    [Unread]
     public IStorageHandler? Storage { get; init; }
 
     /// <summary>Has no effect: a file is identified by its inode, its first KiB and the bytes before its

@@ -11,9 +11,6 @@ namespace Weir.Routing.Configuration.Binding;
 /// reported together.</summary>
 public sealed class Binder
 {
-    /// <summary>The code of warnings from <see cref="OptionProblems.Warn"/>.</summary>
-    private const string NoEffect = "no-effect";
-
     private readonly Evaluator _evaluator;
     private readonly DiagnosticBag _diagnostics;
     private readonly ValueBinder _values;
@@ -48,16 +45,21 @@ public sealed class Binder
         _values.SawUnknown = false;
         var schema = RecordSchema.Of(type);
         var record = schema.Create(initial);
-        BindAttributes(schema, record, name, header, body);
+        var links = BindAttributes(schema, record, name, header, body);
         var complete = _diagnostics.ErrorCount == before && !_values.SawUnknown;
         BindBlocks(schema, record, name, header, body);
-        if (complete) Validate(schema, record, name, header, body, _diagnostics.ErrorCount == before);
+        // A block with links is validated again once they are known, so it can wait for its nested blocks' values too.
+        if (links.Count > 0 && _values.SawUnknown) complete = false;
+        if (complete) Validate(schema, record, name, header, body, links, _diagnostics.ErrorCount == before);
         _values.SawUnknown |= unknownBefore;
         return _diagnostics.ErrorCount == before ? record : null;
     }
 
-    private void BindAttributes(RecordSchema schema, object record, string name, SourcePlace header, BodySyntax body)
+    /// <returns>The links to other components whose values are unknown, each with its default.</returns>
+    private List<(OptionSlot Slot, object? Default)> BindAttributes(
+        RecordSchema schema, object record, string name, SourcePlace header, BodySyntax body)
     {
+        var links = new List<(OptionSlot, object?)>();
         var seen = new Dictionary<string, SourcePlace>(StringComparer.Ordinal);
         foreach (var attribute in body.Attributes)
         {
@@ -67,9 +69,12 @@ public sealed class Binder
             else if (schema.Arguments.TryGetValue(attribute.Name, out var slot))
             {
                 var sawUnknown = _values.SawUnknown;
+                var initial = slot.Get(record);
+                _values.SawUnknown = false;
                 BindAttribute(slot, record, attribute);
-                if (_values.SawUnknown && Attribute.IsDefined(slot.Property, typeof(UnreadAttribute)))
-                    _values.SawUnknown = sawUnknown;
+                var isUnknownLink = _values.SawUnknown && IsLink(slot.Type);
+                if (isUnknownLink) links.Add((slot, initial));
+                _values.SawUnknown = sawUnknown || (_values.SawUnknown && !isUnknownLink);
             }
             else UnknownAttribute(schema, name, attribute);
         }
@@ -78,6 +83,18 @@ public sealed class Binder
             if (slot.Required && body.Statements.All(statement => statement.Name != slot.Name))
                 _diagnostics.Error(header, $"missing required attribute \"{slot.Name}\" in {name}");
         }
+
+        return links;
+    }
+
+    /// <summary>Whether arguments of this type connect components: receivers, handlers, relabeling rules and lists of
+    /// targets. Their values do not decide whether the other arguments are valid.</summary>
+    private static bool IsLink(Type type)
+    {
+        if (ValueTypes.ListElement(type) is { } element) return element.IsInterface;
+        var isText = type == typeof(string) || type == typeof(Secret) || TextConversion.IsTextual(type);
+        var isStructure = ValueTypes.MapElement(type) is not null || typeof(Value).IsAssignableFrom(type);
+        return !type.IsValueType && !isText && !isStructure;
     }
 
     private void BindAttribute(OptionSlot slot, object record, AttributeSyntax attribute)
@@ -106,7 +123,7 @@ public sealed class Binder
 
         var limit = RangeCheck.FindLimit(slot.Range!, value.GetType(), value);
         if (limit is not null) slot.Set(record, limit.Value.Value);
-        _diagnostics.Warning(place, $"{problem}, so {limit?.Text ?? "the default"} is used", code: NoEffect);
+        _diagnostics.Warning(place, $"{problem}, so {limit?.Text ?? "the default"} is used", code: Diagnostic.NoEffect);
     }
 
     private void UnknownAttribute(RecordSchema schema, string name, AttributeSyntax attribute)
@@ -205,8 +222,12 @@ public sealed class Binder
     /// <param name="isWhole">False if a nested block has an error and is missing from the record. Only problems with
     /// attributes that the body sets are reported then.</param>
     private void Validate(
-        RecordSchema schema, object record, string block, SourcePlace header, BodySyntax body, bool isWhole)
+        RecordSchema schema, object record, string block, SourcePlace header, BodySyntax body,
+        List<(OptionSlot Slot, object? Default)> links, bool isWhole)
     {
+        // A list with unknown elements has nulls, which the rules do not expect.
+        var bound = links.ConvertAll(link => link.Slot.Get(record));
+        foreach (var (slot, initial) in links) slot.Set(record, initial);
         foreach (var part in schema.Parts(record))
         {
             if (part is not IValidated validated) continue;
@@ -219,9 +240,11 @@ public sealed class Binder
                     name is null ? header : PlaceOf(name, header, body), $"{name ?? block}: {message}", hint);
             }
 
-            foreach (var (name, message, hint) in problems.Warnings)
-                _diagnostics.Warning(PlaceOf(name, header, body), $"{name}: {message}", hint, NoEffect);
+            foreach (var (name, message, hint, code) in problems.Warnings)
+                _diagnostics.Warning(PlaceOf(name, header, body), $"{name}: {message}", hint, code);
         }
+
+        foreach (var (link, value) in links.Zip(bound)) link.Slot.Set(record, value);
     }
 
     private static SourcePlace PlaceOf(string name, SourcePlace header, BodySyntax body) =>

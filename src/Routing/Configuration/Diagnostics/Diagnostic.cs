@@ -22,6 +22,13 @@ public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, 
     /// <summary>The code of diagnostics that have no specific code.</summary>
     public const string Invalid = "invalid";
 
+    /// <summary>The code of warnings about settings that do not have the intended effect.</summary>
+    public const string NoEffect = "no-effect";
+
+    /// <summary>The code of settings with which a component cannot work. A start only warns of them, so that the other
+    /// components run, as they do in Promtail and Alloy. For a check or a reload, they are errors.</summary>
+    public const string Unusable = "unusable";
+
     /// <summary>The message, with secrets from the source text and credentials in quoted URLs masked.</summary>
     public string Message { get => EmbeddedUrls.Redact(Redact(field)); init; } = Message;
 
@@ -44,6 +51,9 @@ public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, 
     /// <summary>Appends the instance of the module to the message, unless it already names one.</summary>
     internal Diagnostic WithInstance(string suffix) => suffix.Length == 0 || WithoutInstance is not null
         ? this : this with { Message = Message + suffix, WithoutInstance = this };
+
+    /// <summary>Returns this diagnostic as a check or a reload reports it.</summary>
+    public Diagnostic ToStrict() => Code == Unusable ? this with { Severity = DiagnosticSeverity.Error } : this;
 
     /// <summary>One line: <c>file:line:column: error: message (hint)</c>.</summary>
     public override string ToString()

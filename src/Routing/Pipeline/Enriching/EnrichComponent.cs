@@ -31,7 +31,7 @@ public sealed record EnrichOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (TargetMatchLabel.Length == 0) problems.Warn("target_match_label", "is empty, so no target matches");
+        if (TargetMatchLabel.Length == 0) problems.AddUnusable("target_match_label", "is empty, so no target matches");
     }
 }
 

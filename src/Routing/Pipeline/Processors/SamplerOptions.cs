@@ -82,7 +82,7 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (AttributeSource == SampledAttribute.Record && FromAttribute.Length == 0)
-            problems.Warn("from_attribute", "it is missing, so only fail_closed decides which log records are kept");
+            problems.AddUnusable("from_attribute", "it is missing, so only fail_closed decides which records are kept");
     }
 }
 

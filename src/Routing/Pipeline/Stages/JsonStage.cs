@@ -43,7 +43,7 @@ public sealed record JsonOptions : IStageOptions, IValidated
         var hint = expression.Length <= JmesParser.LengthMax && UnquotedKeys.Quote(expression) is { } quoted
             ? $"to extract the key, quote it: `{quoted}`" : null;
         var isCompiled = JmesPath.TryCompile(expression, out _, out var error, out var isLateInGo);
-        if (isLateInGo) problems.Warn(argument, $"nothing is extracted by {error}");
+        if (isLateInGo) problems.AddUnusable(argument, $"nothing is extracted by {error}");
         else if (!isCompiled) problems.Add(argument, error, hint);
         else if (hint is not null)
             problems.Warn(argument, $"JMESPath reads \"{expression}\" as arithmetic, not as a key", hint);

@@ -31,7 +31,7 @@ public sealed record MultilineOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (FirstLine.Length == 0)
-            problems.Warn("firstline", "is empty, so no lines are joined", "specify a pattern for the first line");
+            problems.AddUnusable("firstline", "is empty, so no lines are joined", "specify the first line's pattern");
         StagePatterns.Check("firstline", FirstLine, problems);
     }
 

@@ -69,6 +69,16 @@ public sealed class FleetServerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_change_with_which_a_component_cannot_work_is_not_served()
+    {
+        Write("default.alloy", First);
+        Write("default.alloy", "otelcol.receiver.otlp \"in\" {\n  output { }\n}\n");
+        var options = new RemotecfgOptions { Url = _server.Address.ToString(), Id = "a" };
+
+        Assert.Equal(First, await RunAsync(options, HealthState.Healthy));
+    }
+
+    [Fact]
     [Provokes("remotecfg.not_loaded")]
     public async Task A_node_that_trusts_a_key_runs_nothing_that_is_not_signed_with_it()
     {

@@ -115,7 +115,8 @@ public sealed class UnixExporterComponentTests : IDisposable
 
         options.Validate(problems);
 
-        Assert.Equal((argument, $"\"{path}\" is not an absolute path", null), Assert.Single(problems.Warnings));
+        Assert.Equal(
+            (argument, $"\"{path}\" is not an absolute path", null, "no-effect"), Assert.Single(problems.Warnings));
     }
 
     [Fact]
