@@ -18,10 +18,16 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
     /// <summary>Maximum size of a record's text, which is the capacity of a fragment.</summary>
     public const int RecordBytesMax = 1024 * 1024;
 
+    /// <summary>How long a first run looks for files that were rotated between Alloy's stop and its start.</summary>
+    private static readonly TimeSpan HandoverTime = TimeSpan.FromMinutes(1);
+
     private readonly ISourcePositions _positions;
     private readonly FileSource _files;
     private readonly RecordReceiver _records;
+    private readonly long _createdAt;
+    private readonly bool _isFirstRun;
     private FirstStart? _first;
+    private AlloyOffsets? _alloy;
 
     public FileLogSource(IComponentHost host, ISourcePositions positions, FileWatches watches)
         : base(host)
@@ -29,6 +35,8 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
         _positions = positions;
         _files = new FileSource(host, positions, watches);
         _records = new RecordReceiver(host);
+        _createdAt = Time.GetTimestamp();
+        _isFirstRun = !positions.List(Id).Any(position => FileKeys.GetReader(position).Path.Length > 0);
     }
 
     public override object Status => _files.Status;
@@ -51,6 +59,7 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
             new OperatorList(options.Operators, Time), options.FileAttributes, !options.KeepsLeadingSpace,
             !options.KeepsTrailingSpace, (int)Math.Min(options.RecordSizeMax.Bytes, RecordBytesMax));
         _records.Setting = new RecordSetting(plan, ChooseJoiner(options, plan.Operators), options.Output);
+        _alloy ??= ReadAlloyOffsets(options);
         return _files.ApplyAsync((object)Translate(options), cancel);
     }
 
@@ -66,6 +75,7 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
     {
         var excluded = options.Exclude.Select(GlobPattern.ParseExclusion).ToList();
         var isPacked = options.Compression == FileLogOptions.Gzip;
+        var first = options.StartAt == FileLogStart.End ? GetFirstStart(options) : null;
         return new FileSourceOptions
         {
             Targets =
@@ -80,14 +90,38 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
             },
             FileMatch = new FileMatchOptions { Enabled = true, IgnoreOlderThan = options.ExcludeOlderThan },
             IsExcluded = path => excluded.Exists(glob => glob.Matches(path)),
-            FindStart = options.StartAt == FileLogStart.End ? GetFirstStart(options).FindStart : null,
+            FindStart = path => FindAlloyStart(path, isPacked) ?? first?.FindStart() ?? default,
             FlushAfter = isPacked ? null : options.FlushAfter,
         };
+    }
+
+    private AlloyOffsets? ReadAlloyOffsets(FileLogOptions options)
+    {
+        var file = (options.Storage as FileStorage)?.Files.FindOffsets(Id);
+        try
+        {
+            return file is null ? null : AlloyOffsets.Read(file);
+        }
+        catch (IOException failed)
+        {
+            Log.Write(_isFirstRun ? LogSeverity.Warn : LogSeverity.Debug, Id,
+                "cannot read Alloy's offsets: a file without a position in the spool is read from start_at",
+                new LogField("file", file), new LogField("reason", failed.Message));
+            return null;
+        }
+    }
+
+    private StartAt? FindAlloyStart(string path, bool isPacked)
+    {
+        var isHandover = _isFirstRun && !isPacked && Time.GetElapsedTime(_createdAt) < HandoverTime;
+        return _alloy?.FindStart(path, isPacked) ?? (isHandover ? _alloy?.FindRotatedStart(path) : null);
     }
 
     private FirstStart GetFirstStart(FileLogOptions options)
     {
         var patterns = string.Join('\n', options.Include.Concat(options.Exclude.Select(glob => $"!{glob}")));
-        return _first?.Patterns == patterns ? _first : _first = new FirstStart(Id, patterns, _positions, Time);
+        if (_first?.Patterns != patterns)
+            _first = new FirstStart(Id, patterns, _positions, Time, followsAlloy: _first is null && _alloy is not null);
+        return _first;
     }
 }

@@ -4,37 +4,23 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.Sources.FileLog;
 
-/// <summary><c>otelcol.storage.file</c>: exports a handler, and warns about files that Alloy left in the storage
-/// folder.</summary>
+/// <summary><c>otelcol.storage.file</c>: exports a handler, through which a receiver finds Alloy's offsets, and warns
+/// about queues that Alloy has not sent.</summary>
 internal sealed class FileStorage(IComponentHost host, AlloyStorage alloy)
     : Component<FileStorageOptions>(host), IStorageHandler
 {
+    public AlloyFileStorage Files { get; private set; } = new("");
+
     protected override ValueTask ApplyAsync(FileStorageOptions options, CancellationToken cancel)
     {
+        Files = AlloyFileStorage.Of(options, Id, alloy);
         Host.Export(new FileStorageExports { Handler = this });
-        var folder = options.Directory.Length > 0 || alloy.Folder.Length == 0
-            ? options.Directory : Path.Combine(alloy.Folder, Id);
-        WarnOf(folder, "receiver_*",
-            "Weir does not read Alloy's offsets: a file without a position in the spool is read from start_at. "
-            + "Delete the file to clear this warning");
-        WarnOf(folder, "exporter_*",
-            "Weir does not send the data in Alloy's queue: let Alloy run until its queue is empty, "
-            + "then delete the file");
-        return ValueTask.CompletedTask;
-    }
+        foreach (var file in Files.ListUnsentQueues())
+        {
+            Log.Write(LogSeverity.Warn, Id, "Weir does not send the data in Alloy's queue: let Alloy run until its "
+                + "queue is empty, or delete the file", new LogField("file", file));
+        }
 
-    /// <param name="names">A glob for the file names that the OpenTelemetry Collector gives to components.</param>
-    private void WarnOf(string folder, string names, string message)
-    {
-        if (!Directory.Exists(folder)) return;
-        try
-        {
-            foreach (var file in Directory.EnumerateFiles(folder, names, new EnumerationOptions()))
-                Log.Write(LogSeverity.Warn, Id, message, new LogField("file", file));
-        }
-        catch (IOException)
-        {
-            // The folder was deleted meanwhile. Weir does not need its files.
-        }
+        return ValueTask.CompletedTask;
     }
 }

@@ -7,8 +7,8 @@ namespace Weir.Node.Sources.FileLog;
 [Component("otelcol.storage.file", Exports = typeof(FileStorageExports))]
 internal sealed record FileStorageOptions : IValidated
 {
-    /// <summary>Alloy's storage directory. Weir does not write to it, and warns about files that it finds
-    /// there.</summary>
+    /// <summary>Alloy's storage directory. Weir imports the offsets of receivers from it, and does not write to
+    /// it.</summary>
     [Argument("directory")]
     public string Directory { get; init; } = "";
 

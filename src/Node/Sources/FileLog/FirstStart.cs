@@ -22,13 +22,16 @@ internal sealed class FirstStart
 
     /// <param name="patterns">The include and exclude globs. A change counts as a new first start, so that the old
     /// lines of newly selected files are skipped too.</param>
-    public FirstStart(string component, string patterns, ISourcePositions positions, TimeProvider time)
+    /// <param name="followsAlloy">Whether Alloy has left offsets. The first start was then Alloy's, long ago.</param>
+    public FirstStart(
+        string component, string patterns, ISourcePositions positions, TimeProvider time, bool followsAlloy = false)
     {
         (Patterns, _time) = (patterns, time);
         var key = new SourceKey(component, Key);
         var known = positions.Find(key);
         var now = Now;
         var at = known?.Context == patterns ? known.Offset : now;
+        if (known is null && followsAlloy) at = 0;
         if (known?.Offset != at) positions.Begin(new SourcePosition(key, at, patterns)).Release();
         (_createdAt, _ageAtCreation) = (time.GetTimestamp(), now - at);
     }

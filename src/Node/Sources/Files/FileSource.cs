@@ -292,7 +292,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     /// <c>on_positions_file_error</c> says to skip it.</summary>
     private StartAt? StartOf(string path, FileSourceOptions options)
     {
-        if (options.FindStart is { } find) return find();
+        if (options.FindStart is { } find) return find(path);
         if (_legacy!.Find(path) is { } offset)
         {
             _metrics.LegacyPositions.Increment();

@@ -53,7 +53,7 @@ public sealed record FileSourceOptions : IValidated
     internal Predicate<string>? IsExcluded { get; init; }
 
     /// <summary>Chooses where to start a path that has no position. If null, the arguments decide.</summary>
-    internal Func<StartAt>? FindStart { get; init; }
+    internal Func<string, StartAt>? FindStart { get; init; }
 
     /// <inheritdoc cref="FileTailSetting.FlushAfter"/>
     internal TimeSpan? FlushAfter { get; init; }

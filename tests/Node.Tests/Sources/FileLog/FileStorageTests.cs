@@ -31,17 +31,19 @@ public sealed class FileStorageTests
     }
 
     [Theory]
-    [InlineData("directory = \"FOLDER/own\"", "own/receiver_filelog_pods", "does not read Alloy's offsets")]
-    [InlineData("", "otelcol.storage.file.s/exporter_otlp_out_logs", "does not send the data in Alloy's queue")]
-    public async Task What_Alloy_has_left_is_named_in_the_log(string body, string file, string warning)
+    [InlineData("directory = \"FOLDER/own\"", "own", "queue-full", true)]
+    [InlineData("", "otelcol.storage.file.s", "queue-full", true)]
+    [InlineData("", "otelcol.storage.file.s", "queue-sent", false)]
+    public async Task A_queue_that_Alloy_has_not_sent_is_named_in_the_log(
+        string body, string folder, string database, bool isNamed)
     {
         await using var graph = new ConfiguredGraph();
         graph.Makers["otelcol.storage.file"] = host => new FileStorage(host, new AlloyStorage(graph.Folder));
-        Directory.CreateDirectory(Path.Combine(graph.Folder, Path.GetDirectoryName(file)!));
-        var path = graph.Write(file, "a database");
+        var path = Path.Combine(graph.Folder, folder, "exporter_otlp_out_logs");
+        AlloyDatabase.Unpack(database, path);
 
         await graph.LoadAsync($"otelcol.storage.file \"s\" {{ {body} }}");
 
-        Assert.EndsWith($"file={path}", await graph.Log.SeenAsync(warning), StringComparison.Ordinal);
+        Assert.Equal(isNamed, graph.Log.Lines.Any(line => line.EndsWith($"file={path}", StringComparison.Ordinal)));
     }
 }

@@ -18,6 +18,10 @@ internal readonly record struct StartAt(long? Offset, long OldBefore = 0, bool I
     /// imported.</summary>
     public long? SavedAt { get; init; }
 
+    /// <summary>An imported offset of the file that had the path at <see cref="SavedAt"/>, and was rotated
+    /// since.</summary>
+    public long? RotatedOffset { get; init; }
+
     public bool IsAtEndOf(in FileFacts file) =>
         OldBefore > 0 && (file.Born != 0 ? file.Born < OldBefore : IsStarting || file.Modified < OldBefore);
 }

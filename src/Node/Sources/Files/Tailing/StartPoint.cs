@@ -22,7 +22,8 @@ internal sealed class StartPoint(
         if (named == default) return;
         var (since, now) = (Math.Max(_first.RotatedSince ?? long.MaxValue, _first.OldBefore), path.UnixNow);
         var rotated = siblings.FindAll(file => file.Kinship is Kinship.Rotated or Kinship.Backup);
-        if (_first is { Offset: { } offset, SavedAt: { } savedAt } && IsCreatedAfter(named, savedAt))
+        if ((_first.Offset ?? _first.RotatedOffset) is { } offset && _first.SavedAt is { } savedAt
+            && IsCreatedAfter(named, savedAt))
         {
             files.BeginHistory(savedAt);
             // The file is newer than the imported offset, so apply the offset to a rotated file instead. If there is
