@@ -6,11 +6,12 @@
   become: true
   vars:
     service: promtail
+    force: false # take over even if an endpoint fails, and lose what the other program has not delivered
     weir_start: false
     weir_manages_config: false
   roles: [weir]
   tasks:
     - name: Let Weir go on in its place
       ansible.builtin.command:
-        cmd: "weir takeover {{ service }}"
+        cmd: "weir takeover {{ '--force ' if force | bool else '' }}{{ service }}"
         creates: "/etc/systemd/system/{{ service }}.service.d/weir.conf"

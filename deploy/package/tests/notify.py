@@ -23,9 +23,10 @@ class Receiver(http.server.BaseHTTPRequestHandler):
     push_status = 204
 
     def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.rfile.read(int(self.headers["Content-Length"]))
         self.paths.append(self.path)
-        self.send_response(self.push_status if self.path.endswith("/push") else 200)
+        is_invalid = all(byte & 128 for byte in body)  # the doctor's test, which a real Loki rejects
+        self.send_response(200 if not self.path.endswith("/push") else 400 if is_invalid else self.push_status)
         self.send_header("Content-Length", "0")
         self.end_headers()
 
@@ -109,10 +110,17 @@ def keep_notifications():
     check("a second takeover notifies", "/plum4" in Receiver.paths)
     check("it names another variable, and does not apply it",
           "PASSWORD" in said and "plum" not in said and "PASSWORD" not in read_variables())
+    set_receiver("/plum5")
+    check_refusal("a test fails while the webhook is replaced but not applied", "WEIR_NOTIFY_URL", "weir", "alerts", "test")
+    check_refusal("so does the doctor", "WEIR_NOTIFY_URL", "weir", "doctor")
+    run("systemctl", "restart", "promtail")
+    run("weir", "alerts", "test")
+    check("a restart of the old unit applies it", "/plum5" in Receiver.paths)
     check("other users cannot read the URL",
           "plum" not in attempt("runuser", "-u", "nobody", "--", "sh", "-c", f"cat {DROP_INS}/*; systemctl show promtail")[1])
     write(ENVIRONMENT, "WEIR_OPTIONS=--store.enabled\nPASSWORD=plum\n")
     run("systemctl", "restart", "weir")
+    check("it deletes the copy", not os.path.exists(f"{DROP_INS}/weir.env"))
     check("a restart applies the whole file, also a removal", "PASSWORD" in read_variables() and "WEIR_NOTIFY" not in read_variables())
     set_receiver("/plum2")
 

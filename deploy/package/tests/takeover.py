@@ -152,10 +152,14 @@ def take_over_during_an_outage():
     service.add(1)
     service.flows()
     run("systemctl", "stop", "store")
+    before = run("systemctl", "show", "-p", "MainPID", "outage")
+    check("an endpoint that is down prevents a takeover", "127.0.0.1:3100" in service.refuses("takeover"))
+    check("that changes nothing",
+          run("systemctl", "show", "-p", "MainPID", "outage") == before and not os.path.exists(service.drop_in))
     # The line is written after the switch, so that Promtail has none to lose.
     adding = threading.Thread(target=lambda: wait(lambda: os.path.isdir("/var/lib/promtail/weir-outage.yaml")) and service.add(1))
     adding.start()
-    check("a takeover warns of an endpoint that is down", "Warning: the endpoint" in run("weir", "takeover", "outage"))
+    check("a forced takeover warns of it", "Warning: the endpoint" in run("weir", "takeover", "--force", "outage"))
     adding.join()
     start_loki()
     service.finish("a takeover during an outage")

@@ -5,6 +5,7 @@ using Weir.Node.Alerting.Rules;
 using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Status;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Store;
 using Weir.Node.Terminal;
@@ -131,7 +132,13 @@ internal static class AlertsCommand
             if (note?.Length > 0) client.Screen.WriteLine($"Note: {note}.", Tone.Warning);
         }
 
-        return results.Count > 0 && results.TrueForAll(one => one.Error.Length == 0)
+        // The test has gone to the receiver that the node was started with, which the operator may have replaced since.
+        var idle = await UnitEnvironment.FindIdleSettingsAsync(client.Address);
+        var outdated = idle.FindAll(setting => setting.MisdirectsNotifications);
+        foreach (var setting in outdated)
+            client.Screen.WriteLine(Readable.Line($"Failed: {setting.Cause}: {setting.Remedy}."), Tone.Bad);
+
+        return outdated.Count == 0 && results.Count > 0 && results.TrueForAll(one => one.Error.Length == 0)
             ? ExitCodes.Done : ExitCodes.Failed;
     }
 

@@ -4,6 +4,7 @@ using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
@@ -124,6 +125,13 @@ internal static class DoctorCommand
             $"{finding.File}:{finding.Line}:{finding.Column} [{finding.Code}]", "configuration", null);
     }
 
+    private static Problem CreateProblem(string node, IdleSetting setting)
+    {
+        var fault = ConfigurationFaults.Finding.Create().With("error", setting.Cause).With("hint", setting.Remedy)
+            .With("no_hint", false);
+        return Problem.Create(fault, node, "environment", "configuration", null);
+    }
+
     private static async Task<int> ExamineAsync(AdminClient client, CancellationToken cancel)
     {
         var receivers = await TestReceiversAsync(client, cancel);
@@ -133,6 +141,9 @@ internal static class DoctorCommand
         overview = overview with { Notes = [.. configuration.Notes, .. overview.Notes] };
         var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
         own = own.Concat(receivers.Where(found => !overview.Problems.Any(shown => shown.Cause == found.Cause)));
+        var idle = await UnitEnvironment.FindIdleSettingsAsync(client.Address);
+        own = own.Concat(idle.Where(setting => setting.MisdirectsNotifications)
+            .Select(setting => CreateProblem(overview.Node, setting)));
         var problems = overview.Problems.Concat(own.Select(client.CompleteRemedy))
             .OrderByDescending(problem => problem.Level).ToList();
         if (problems.Count == 0)

@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Net;
-using Weir.Node.Platform.Http.Clients;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -15,29 +13,16 @@ internal sealed record FirstDelivery(long Lines, long Retries)
     /// <summary>Reads the node's metrics until it has delivered a line, or the wait has ended.</summary>
     public static async Task<FirstDelivery> WatchAsync(IPEndPoint listener)
     {
-        var host = listener.Address.Equals(IPAddress.Any) || listener.Address.Equals(IPAddress.IPv6Any)
-            ? IPAddress.Loopback : listener.Address;
-        using var client = new HttpClient(Dialer.CreateHandler());
-        client.BaseAddress = new Uri($"http://{new IPEndPoint(host, listener.Port)}");
         using var late = new CancellationTokenSource(WaitMax);
         var seen = new FirstDelivery(0, 0);
-        try
+        while (seen.Lines == 0)
         {
-            while (true)
-            {
-                var page = await client.GetStringAsync("/metrics", late.Token);
-                seen = new(Sum(page, "loki_write_sent_entries_total"), Sum(page, "loki_write_batch_retries_total"));
-                if (seen.Lines > 0) return seen;
-                await Task.Delay(AskAgainAfter, late.Token);
-            }
+            var metrics = await CollectorMetrics.ReadAsync(listener, prefix: "", late.Token);
+            if (metrics is null) break;
+            seen = new FirstDelivery(metrics.Sum("sent_entries_total"), metrics.Sum("batch_retries_total"));
+            if (seen.Lines == 0) await Task.Delay(AskAgainAfter, CancellationToken.None);
         }
-        catch (Exception unknown) when (unknown is HttpRequestException or OperationCanceledException)
-        {
-            return seen;
-        }
-    }
 
-    private static long Sum(string page, string metric) => (long)page.Split('\n')
-        .Where(line => line.StartsWith(metric, StringComparison.Ordinal))
-        .Sum(line => double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
+        return seen;
+    }
 }

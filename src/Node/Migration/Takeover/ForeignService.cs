@@ -94,7 +94,7 @@ internal sealed class ForeignService(string name) : IForeignService
         var state = needsStateDirectory && await ShowAsync("StateDirectory") is ""
             ? $"StateDirectory=weir-{Path.GetFileNameWithoutExtension(_unit).Replace('\\', '_').Replace(':', '_')}\n"
             : "";
-        var variables = Variables.Count > 0 ? $"EnvironmentFile=-{VariablesFile}\n" : "";
+        var variables = Variables.Count > 0 ? TakeoverVariables.ComposeSettings(VariablesFile) : "";
         if (Variables.Count > 0)
         {
             Directory.CreateDirectory(Path.GetDirectoryName(VariablesFile)!);
@@ -140,7 +140,7 @@ internal sealed class ForeignService(string name) : IForeignService
             + $"`{now.Installation.ReloadAndRestartCommand}`{await ServiceWait.ReadLogAsync(now)}";
     }
 
-    public async Task<long?> StopWeirAsync()
+    public async Task<long?> StopAsync()
     {
         using var receipt = (await ListProcessesAsync()).Select(StopReceipt.Find).FirstOrDefault(one => one != null);
         if (await Systemctl.ControlAsync("stop", _unit) is { Length: > 0 } problem) throw new IOException(problem);

@@ -21,8 +21,8 @@ internal interface IForeignService
     /// program ends at once.</summary>
     Task<string> ConfirmRunningAsync();
 
-    /// <returns>The number of undelivered entries, or null if Weir ended without writing the positions.</returns>
-    Task<long?> StopWeirAsync();
+    /// <returns>The number of undelivered entries, or null unless Weir ran and wrote the positions.</returns>
+    Task<long?> StopAsync();
 
     /// <summary>Runs an action during which the service's private <c>/tmp</c> and its runtime directory survive a
     /// stop. The positions file may be in one of them.</summary>

@@ -4,6 +4,7 @@ using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
 using Weir.Node.Sources;
+using Weir.Node.Sources.Files.Tailing;
 using Weir.Node.Spool;
 using Weir.Routing.Foundation.Ports;
 
@@ -29,6 +30,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     /// spool.</summary>
     private readonly string _backup = Path.Combine(settings.SpoolPath, "positions.backup");
 
+    private readonly AlloyStorages _storages = new(early, new AlloyStorage(settings.AlloyPath));
+
     private bool _hasFollowed;
 
     public AlloyStorage Alloy { get; } = new(settings.AlloyPath);
@@ -45,17 +48,19 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         if (StoppedSpool.Exists(settings.SpoolPath))
         {
             using var spool = StoppedSpool.Open(settings.SpoolPath);
-            foreach (var (component, file) in Files())
-            {
-                if (seen.TryGetValue(file, out var digest) && SeenPositions.HasChanged(file, digest))
-                    Forget(spool, component, file);
-            }
+            foreach (var (component, file) in Files().Where(one => HasChanged(one.File)))
+                Forget(spool, component, file);
+            foreach (var (component, file) in _storages.ListOffsets().Where(one => HasChanged(one.File)))
+                ForgetFiles(spool, component, file);
         }
 
         Directory.CreateDirectory(settings.SpoolPath);
         StopReceipt.Delete(settings.SpoolPath);
         await RememberAsync();
         _hasFollowed = true;
+
+        bool HasChanged(string file) =>
+            seen.TryGetValue(file, out var digest) && SeenPositions.HasChanged(file, digest);
     }
 
     /// <summary>Writes Promtail's positions file after a start that failed or was stopped, so that a node that has
@@ -163,6 +168,17 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
             new("file", file), new("sources", older.Count));
     }
 
+    /// <summary>Forgets the positions of an <c>otelcol.receiver.filelog</c>, which then imports Alloy's.</summary>
+    private void ForgetFiles(StoppedSpool spool, string component, string file)
+    {
+        if (AlloyStorages.FindDamage(file) is not null) return;
+        var older = spool.ReadPositions()
+            .Where(position => position.Source.Component == component && FileKeys.GetReader(position).Path.Length > 0);
+        spool.Forget([.. older.Select(position => position.Source)]);
+        log.Write(LogSeverity.Info, Part, "Alloy has run since this node stopped: resuming from its offsets",
+            new LogField("file", file));
+    }
+
     private static bool IsSuperseded(ForeignPosition own, LegacyPositions known, string component)
     {
         var cursor = known.FindCursor(own.Name);
@@ -176,7 +192,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     private async Task RememberAsync()
     {
         if (_positions is null || !NativeFile.IsDenied(_positions)) await BackUpAsync();
-        await SeenPositions.WriteAsync(settings.SpoolPath, Files().Select(one => one.File));
+        var files = Files().Concat(_storages.ListOffsets());
+        await SeenPositions.WriteAsync(settings.SpoolPath, files.Select(one => one.File));
     }
 
     private async Task BackUpAsync()

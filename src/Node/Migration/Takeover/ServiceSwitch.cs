@@ -5,11 +5,20 @@ namespace Weir.Node.Migration.Takeover;
 /// <param name="settleAsync">Gives a Weir that has just started time to find its targets and send its backlog.</param>
 internal sealed class ServiceSwitch(IForeignService service, TextWriter output, Func<Task> settleAsync)
 {
-    public Task<string> TakeOverAsync(string command, bool needsStateDirectory) =>
+    /// <param name="checkStopped">If given, it runs between the stop of the old program and Weir's start. The takeover
+    /// is undone if it returns a failure.</param>
+    public Task<string> TakeOverAsync(string command, bool needsStateDirectory, Func<string>? checkStopped = null) =>
         service.KeepTemporaryFilesAsync(async () =>
         {
             if (await service.InstallAsync(command, needsStateDirectory) is { Length: > 0 } refused)
                 return $"{refused}\n{await service.UninstallAsync()}".TrimEnd();
+            if (checkStopped is not null)
+            {
+                _ = await service.StopAsync();
+                var left = checkStopped();
+                if (left.Length > 0) return $"{left}\n{await RestoreAsync()}".TrimEnd();
+            }
+
             if (await service.RestartAsync() is not { Length: > 0 } failed) return "";
             var back = await RestoreAsync();
             return $"{failed}\nWeir did not start: "
@@ -30,11 +39,11 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
 
         return await service.KeepTemporaryFilesAsync(async () =>
         {
-            var backlog = await service.StopWeirAsync();
+            var backlog = await service.StopAsync();
             // If the stop left no StopReceipt, the process was killed or is an older release. Start and stop it once
             // more.
             if (backlog is null && failed.Length == 0 && await StartWeirAsync() is "")
-                backlog = await service.StopWeirAsync();
+                backlog = await service.StopAsync();
             if (backlog != 0 && !isForced) return await RefuseAsync(backlog);
             var problem = await RestoreAsync();
             if (problem.Length > 0) return backlog > 0 ? $"{problem}\n{DescribeBacklog(backlog)}" : problem;

@@ -6,9 +6,8 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.Settings;
+using Weir.Node.Sources;
 using Weir.Node.Terminal;
-using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Configuration.Doctor;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -27,11 +26,18 @@ internal static class TakeoverCommand
             Description = "Move a service that was taken over to weir.service, with its configuration, credentials, "
                 + "environment and storage. The old package can then be removed.",
         };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Take over even if an endpoint fails. The data that Promtail or Alloy has not delivered is "
+                + "then lost.",
+        };
         return Create(
             "takeover", "Switch a Promtail or Alloy systemd service to Weir. It keeps its configuration, user and "
-                + "positions. If Weir fails to start, the service is restored.", [finish],
+                + "positions. Nothing changes while it cannot deliver. If Weir fails to start, it is restored.",
+            [finish, force],
             (parsed, service, output) => parsed.GetValue(finish)
-                ? finishAsync(new ForeignService(service), output) : TakeAsync(service, output));
+                ? finishAsync(new ForeignService(service), output)
+                : TakeAsync(service, parsed.GetValue(force), output));
     }
 
     public static Command CreateGiveback()
@@ -76,7 +82,7 @@ internal static class TakeoverCommand
     }
 
     /// <returns>Why the takeover failed, or "" on success.</returns>
-    private static async Task<string> TakeAsync(string name, TextWriter output)
+    private static async Task<string> TakeAsync(string name, bool isForced, TextWriter output)
     {
         var service = new ForeignService(name);
         if (service.IsFinished) return $"the takeover of {name} is finished: Weir runs as weir.service";
@@ -91,7 +97,7 @@ internal static class TakeoverCommand
 
         running.Adopt();
         if (!running.TryParse(out var settings, out var problem)) return problem;
-        var host = new HostInspection { ChecksNetwork = true };
+        var host = new HostInspection();
         var read = new ConfigurationReader(settings.Stability, settings.Format, host).ReadPath(settings.Configuration!);
         if (read.Plans is null)
             return $"{string.Join("\n\n", read.Errors)}\n\nWeir cannot run this configuration: {name} was not changed";
@@ -100,18 +106,31 @@ internal static class TakeoverCommand
         if (isTemporary && positions.Contains("/tmp/", StringComparison.Ordinal)
             && await service.HasDisconnectedTmpAsync())
             return $"a restart of {name} deletes {positions} (PrivateTmp=disconnected): move it to a StateDirectory";
+
+        var listener = FindListener(settings, read);
+        var storages = new AlloyStorages(read, new AlloyStorage(settings.AlloyPath));
+        var losses = await FindLossesAsync(read, storages, listener);
+        if (losses.Count > 0 && !isForced) return DescribeRefusal(losses, name, settings.Dialect);
+        foreach (var loss in losses) output.WriteLine(Readable.Line($"Warning: {loss}. Undelivered data is lost."));
+
         var packaged = await ServiceUnit.ShowAsync(ServiceUnit.Packaged);
         var isAlone = packaged.Phase is ServicePhase.Stopped or ServicePhase.Failed;
         var isPackagedInUse = !isAlone || await PackagedService.IsInUseAsync();
         var variables = TakeoverVariables.Select(
             TakeoverVariables.ReadPackagedFile(), running.Variables, isPackagedInUse);
+        // Alloy's last lines can stay in a stored queue, which it does not drain when it stops.
+        Func<string>? checkStopped = isForced || storages.IsEmpty ? null
+            : () => DescribeRefusal(storages.FindLosses(), name, settings.Dialect);
         problem = await CreateSwitch(new ForeignService(name) { Variables = variables, IsAlone = isAlone }, output)
-            .TakeOverAsync(command, needsStateDirectory: isTemporary && settings.StoragePath.Length == 0);
+            .TakeOverAsync(command, needsStateDirectory: isTemporary && settings.StoragePath.Length == 0, checkStopped);
         if (problem.Length > 0) return problem;
 
-        if (host.IsDualStack)
-            foreach (var hint in ListIPv4Hints(settings, read)) output.WriteLine(hint);
-        var listener = FindListener(settings, read);
+        if (IPAddress.Any.Equals(listener?.Address) && HostAddresses.OfProcess.IsDualStack)
+        {
+            output.WriteLine($"Unlike {settings.Dialect}, Weir accepts only IPv4 on {listener}. To accept IPv6 too, "
+                + $"set the HTTP server's listen address to [::]:{listener.Port}.");
+        }
+
         var delivery = listener is { Port: > 0 } ? await FirstDelivery.WatchAsync(listener) : null;
         output.WriteLine($"{name} runs Weir, from where {settings.Dialect} stopped.{Describe(delivery, settings)}");
         output.WriteLine($"To undo: sudo weir giveback {name}");
@@ -119,6 +138,22 @@ internal static class TakeoverCommand
         await PrintVariablesAsync(service.Unit, variables.Keys, isPackagedInUse, output);
         return "";
     }
+
+    private static Task<List<string>> FindLossesAsync(
+        ReadConfiguration read, AlloyStorages storages, IPEndPoint? listener)
+    {
+        var check = new TakeoverCheck(read, storages, ReadMetricsAsync, () => Task.Delay(TakeoverCheck.LookInterval));
+        return check.FindLossesAsync(CancellationToken.None);
+
+        async Task<CollectorMetrics?> ReadMetricsAsync() => listener is { Port: > 0 }
+            ? await CollectorMetrics.ReadAsync(listener, read.PathPrefix, CancellationToken.None) : null;
+    }
+
+    /// <returns>"" if there are no losses.</returns>
+    private static string DescribeRefusal(List<string> losses, string name, Dialect dialect) => losses.Count == 0 ? ""
+        : $"{string.Join('\n', losses.Select(loss => Readable.Line(loss)))}\n"
+            + $"A takeover now would lose the data that {dialect} has not delivered, so {name} still runs {dialect}. "
+            + $"Try again when it delivers, or accept the loss: sudo weir takeover --force {name}";
 
     private static string Describe(FirstDelivery? delivery, NodeSettings settings) => delivery switch
     {
@@ -157,20 +192,6 @@ internal static class TakeoverCommand
 
     private static ServiceSwitch CreateSwitch(ForeignService service, TextWriter output) =>
         new(service, output, () => Task.Delay(SettleTime));
-
-    /// <summary>Returns a hint for each listener that accepted IPv6 before the takeover of a dual-stack host, and no
-    /// longer does.</summary>
-    internal static IEnumerable<string> ListIPv4Hints(NodeSettings settings, ReadConfiguration read)
-    {
-        if (FindListener(settings, read) is { } listens && listens.Address.Equals(IPAddress.Any))
-        {
-            yield return $"Unlike {settings.Dialect}, Weir accepts only IPv4 on {listens}. To accept IPv6 too, set the "
-                + $"HTTP server's listen address to [::]:{listens.Port}.";
-        }
-
-        foreach (var finding in read.Findings.Where(finding => finding.Code == Ipv4ListenerCheck.Code))
-            yield return DiagnosticRenderer.Render(finding).TrimEnd();
-    }
 
     /// <returns>Null if Promtail's server is disabled.</returns>
     internal static IPEndPoint? FindListener(NodeSettings settings, ReadConfiguration read) =>

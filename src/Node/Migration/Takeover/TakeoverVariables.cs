@@ -18,15 +18,24 @@ internal static class TakeoverVariables
         var selected = new Dictionary<string, string>(StringComparer.Ordinal);
         // Select nothing if the unit has its own notification variables. Mixing them could send one receiver's format
         // to another's URL.
-        if (isPackagedInUse || own.Keys.Any(IsForNotifications)) return selected;
+        if (isPackagedInUse || own.Keys.Any(UnitEnvironment.IsForNotifications)) return selected;
         foreach (var (name, value) in UnitText.ReadEnvironment(file))
-            if (IsForNotifications(name)) selected[name] = value;
+            if (UnitEnvironment.IsForNotifications(name)) selected[name] = value;
         return selected;
+    }
+
+    /// <summary>Returns the lines of a drop-in that load the copy of the variables, and renew it before each start. The
+    /// packaged script deletes the copy when it gives the whole file to the unit, and the copy stays as it is once
+    /// <c>weir.service</c> uses that file.</summary>
+    public static string ComposeSettings(string copy)
+    {
+        const string Assignment = $"^[[:space:]]*({WeirVariables.NotifyUrl}|{WeirVariables.NotifyType}|"
+            + $"{WeirVariables.NotifyOn})[[:space:]]*=";
+        const string Renew = $"if test -e \"$$0\" && sh {PackagedService.Script} --is-idle; then "
+            + $"grep -sE \"{Assignment}\" {Installation.PackagedEnvironmentFile} > \"$$0\"; fi; exit 0";
+        return $"EnvironmentFile=-{copy}\nExecStartPre=-+/bin/sh -c '{Renew}' {StartCommand.Quote(copy)}\n";
     }
 
     public static string ReadPackagedFile() => File.Exists(Installation.PackagedEnvironmentFile)
         ? File.ReadAllText(Installation.PackagedEnvironmentFile) : "";
-
-    private static bool IsForNotifications(string name) =>
-        name is WeirVariables.NotifyUrl or WeirVariables.NotifyType or WeirVariables.NotifyOn;
 }

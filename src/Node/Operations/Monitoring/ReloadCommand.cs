@@ -62,10 +62,7 @@ internal static class ReloadCommand
     /// no effect despite the reload, such as those that need a restart.</summary>
     private static async Task PrintIdleSettingsAsync(bool hasAddress, AdminClient client)
     {
-        var found = await ServiceFinder.FindAsync(hasAddress ? client.Address : null);
-        if (found?.Unit.Phase != ServicePhase.Running) return;
-        var environment = await UnitEnvironment.ReadAsync(found.Unit);
-        foreach (var setting in environment.FindIdleSettings(isAlone: found.Others.Count == 0))
+        foreach (var setting in await UnitEnvironment.FindIdleSettingsAsync(hasAddress ? client.Address : null))
             client.Errors.WriteLine(Readable.Line($"weir: warning: {setting.Cause}: {setting.Remedy}"));
     }
 }

@@ -8,7 +8,7 @@ internal static class PackagedService
     /// <summary>The script that runs before each start of <c>weir.service</c>, and decides whether the administrator
     /// uses that service beside a unit that was taken over. This class calls the same script, so that the rule exists
     /// only once.</summary>
-    private const string Script = "/usr/share/weir/restart-takeover";
+    public const string Script = "/usr/share/weir/restart-takeover";
 
     /// <summary>Whether the administrator runs <c>weir.service</c> as a separate Weir. Its environment file then
     /// belongs to that service, and its start does not restart the units that were taken over.</summary>

@@ -16,7 +16,12 @@ internal enum IdleReason
 }
 
 /// <summary>A setting of a unit that has no effect. The texts name variables, but never show their values.</summary>
-internal sealed record IdleSetting(IdleReason Reason, string Cause, string Remedy);
+internal sealed record IdleSetting(IdleReason Reason, string Cause, string Remedy)
+{
+    /// <summary>Whether the node sends notifications to another receiver, or about other topics, than its environment
+    /// file says.</summary>
+    public bool MisdirectsNotifications { get; init; }
+}
 
 /// <summary>The variables with which a unit would start now, from its settings and its environment files.</summary>
 internal sealed class UnitEnvironment
@@ -75,6 +80,16 @@ internal sealed class UnitEnvironment
     public static async Task<UnitEnvironment> ReadAsync(ServiceUnit unit) =>
         new(unit) { IsPackagedInUse = unit.Name == ServiceUnit.Packaged || await PackagedService.IsInUseAsync() };
 
+    /// <summary>Finds the settings without effect of the local service, if that runs the node.</summary>
+    /// <param name="address">The node's address; null for the default one.</param>
+    public static async Task<List<IdleSetting>> FindIdleSettingsAsync(Uri? address)
+    {
+        var found = await ServiceFinder.FindAsync(address);
+        if (found?.Unit.Phase != ServicePhase.Running) return [];
+        var environment = await ReadAsync(found.Unit);
+        return environment.FindIdleSettings(isAlone: found.Others.Count == 0);
+    }
+
     /// <param name="isAlone">No other unit runs Weir, so the packaged file is meant for this one.</param>
     public List<IdleSetting> FindIdleSettings(bool isAlone)
     {
@@ -86,6 +101,9 @@ internal sealed class UnitEnvironment
     /// <c>c2VjcmV0MQ==</c>, is parsed as a variable whose value is the padding, and its name must not appear in a
     /// message.</summary>
     private static bool HasValue(string value) => value.Trim('=').Length > 0;
+
+    public static bool IsForNotifications(string name) =>
+        name is WeirVariables.NotifyUrl or WeirVariables.NotifyType or WeirVariables.NotifyOn;
 
     private static string JoinNames(IEnumerable<string> names) =>
         string.Join(", ", names.Distinct().Order(StringComparer.Ordinal));
@@ -105,7 +123,10 @@ internal sealed class UnitEnvironment
         var place = formerSource == UnitSetting ? $"the {UnitSetting} of {_unit.Name} or of a drop-in" : formerSource;
         _overridden.Add(new IdleSetting(
             IdleReason.Overridden, $"{name} in {place} has no effect, because {source} has another value for it",
-            $"keep it in only one of the two places, and run `{_unit.Installation.ReloadAndRestartCommand}`"));
+            $"keep it in only one of the two places, and run `{_unit.Installation.ReloadAndRestartCommand}`")
+        {
+            MisdirectsNotifications = formerSource == PackagedFile && IsForNotifications(name),
+        });
     }
 
     private IEnumerable<IdleSetting> FindStale()
@@ -116,7 +137,8 @@ internal sealed class UnitEnvironment
         if (changed.Count == 0) return [];
         var cause = $"{JoinNames(changed)} {(changed.Count == 1 ? "has" : "have")} changed since {_unit.Name} started, "
             + "and a reload does not apply variables";
-        return [new IdleSetting(IdleReason.NeedsRestart, cause, Restart)];
+        var isMisdirected = changed.Exists(IsForNotifications);
+        return [new IdleSetting(IdleReason.NeedsRestart, cause, Restart) { MisdirectsNotifications = isMisdirected }];
     }
 
     /// <summary>Lists the environment files that were modified since the unit started. This works for a user who may
@@ -181,13 +203,16 @@ internal sealed class UnitEnvironment
         if (names.Count > 0)
         {
             yield return new IdleSetting(
-                IdleReason.NotRead, $"{_unit.Name} does not get {JoinNames(names)} from {PackagedFile}", remedy);
+                IdleReason.NotRead, $"{_unit.Name} does not get {JoinNames(names)} from {PackagedFile}", remedy)
+            {
+                MisdirectsNotifications = !IsPackagedInUse && names.Concat(removed).Any(IsForNotifications),
+            };
         }
         else if (removed.Count > 0 && !IsPackagedInUse)
         {
             yield return new IdleSetting(
                 IdleReason.NotRead, $"{_unit.Name} still has {JoinNames(removed)}, which {PackagedFile} no longer sets",
-                remedy);
+                remedy) { MisdirectsNotifications = true };
         }
     }
 

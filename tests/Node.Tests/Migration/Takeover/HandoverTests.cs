@@ -3,7 +3,9 @@ using Weir.Node.Migration.Takeover;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Sources;
 using Weir.Node.Spool;
+using Weir.Node.Tests.Sources.FileLog;
 using Weir.Node.Tests.Terminal;
+using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Node.Tests.Migration.Takeover;
 
@@ -61,6 +63,26 @@ public sealed class HandoverTests : CommandTrial
         Assert.Equal(kept, spool.ReadPositions().Count);
     }
 
+    [Theory]
+    [InlineData("small", 2)]
+    [InlineData("large", 1)]
+    [InlineData(null, 2)]
+    public async Task The_files_of_a_receiver_resume_from_Alloy_only_if_it_has_run_since(string? later, int kept)
+    {
+        const string Id = "otelcol.receiver.filelog.t";
+        CreateSpool($"('{Id}', '/a.log@0@0', 3, ''), ('{Id}', 'first start', 0, '')");
+        var database = Path.Combine(Folder.FullName, "otelcol.storage.file.s", AlloyDatabase.Receiver);
+        AlloyDatabase.Unpack("small", database);
+        await StartAsAlloyAsync();
+        if (later is null) File.Delete(database);
+        else AlloyDatabase.Unpack(later, database);
+
+        await StartAsAlloyAsync();
+
+        using var spool = StoppedSpool.Open(SpoolPath);
+        Assert.Equal(kept, spool.ReadPositions().Count);
+    }
+
     [Fact]
     public async Task Only_a_clean_stop_leaves_a_receipt_with_the_backlog()
     {
@@ -98,6 +120,23 @@ public sealed class HandoverTests : CommandTrial
         database.Execute("CREATE TABLE fragments AS SELECT 7 AS entries, 1 AS owed");
         database.Execute("CREATE TABLE positions (component, key, offset, context)");
         database.Execute($"INSERT INTO positions VALUES {positions}");
+    }
+
+    private Task StartAsAlloyAsync()
+    {
+        var path = Write("config.alloy", """
+            otelcol.storage.file "s" { }
+            otelcol.receiver.filelog "t" {
+              include = ["/a.log"]
+              storage = otelcol.storage.file.s.handler
+              output { }
+            }
+            """);
+        var command = new RunningCommand(["alloy", "run", path], new Dictionary<string, string>(), "/");
+        Assert.True(command.TryParse(out var settings, out var problem), problem);
+        var read = new ConfigurationReader(Stability.Experimental, settings.Format).ReadPath(path);
+        settings = settings with { StoragePath = Folder.FullName, AlloyPath = Folder.FullName };
+        return new Predecessor(settings, read, new ProcessLog(Errors, TimeProvider.System)).FollowAsync();
     }
 
     private async Task<Predecessor> StartAsync(params string[] flags)

@@ -18,6 +18,18 @@ public sealed class ServiceSwitchTests : CommandTrial
     }
 
     [Theory]
+    [InlineData("", "keep install stop weir release")]
+    [InlineData("a queue", "keep install stop uninstall promtail release")]
+    public async Task Takeover_is_undone_if_the_stop_leaves_data_behind(string left, string steps)
+    {
+        var service = new Service([null]) { IsInstalled = false };
+
+        var problem = await Switch(service).TakeOverAsync("weir alloy", needsStateDirectory: false, () => left);
+
+        Assert.Equal((left, steps), (problem, string.Join(' ', service.Steps)));
+    }
+
+    [Theory]
     [InlineData(true, "keep stop uninstall promtail release")]
     [InlineData(false, "weir settle keep stop uninstall promtail release")]
     public async Task Giveback_follows_a_clean_stop_even_if_Weir_was_down(bool isRunning, string steps)
@@ -116,7 +128,7 @@ public sealed class ServiceSwitchTests : CommandTrial
         public Task<string> RestartAsync() =>
             !IsInstalled ? RecordAsync("promtail") : WeirStarts ? RecordAsync("weir") : RecordAsync("failure", "no");
 
-        public Task<long?> StopWeirAsync()
+        public Task<long?> StopAsync()
         {
             Steps.Add("stop");
             return Task.FromResult(backlogs[_stops++]);

@@ -103,6 +103,24 @@ public sealed class UnitEnvironmentTests : IDisposable
         Assert.EndsWith(command, environment.FindUnread().Single().Remedy, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("WEIR_NOTIFY_URL=plum2", false, true)]
+    [InlineData("", false, true)]
+    [InlineData("PASSWORD=plum", false, true)]
+    [InlineData("WEIR_NOTIFY_URL=plum1\nPASSWORD=plum", false, false)]
+    [InlineData("WEIR_NOTIFY_URL=plum2", true, false)]
+    public void A_replaced_or_removed_webhook_misdirects_notifications(string file, bool isInUse, bool expected)
+    {
+        const string Copy = "/etc/systemd/system/alloy.service.d/weir.env";
+        Write(Copy, "WEIR_NOTIFY_URL=plum1");
+        Write(UnitEnvironment.PackagedFile, file);
+        var unit = new ServiceUnit($"Id=alloy.service\nEnvironmentFiles={Copy}");
+
+        var found = new UnitEnvironment(unit, _root.FullName) { IsPackagedInUse = isInUse }.FindIdleSettings(true);
+
+        Assert.Equal(expected, found.Exists(setting => setting.MisdirectsNotifications));
+    }
+
     private static void AssertNames(List<IdleSetting> found, IdleReason reason, string? name)
     {
         Assert.Equal(name is null ? [] : [reason], found.Select(setting => setting.Reason));
