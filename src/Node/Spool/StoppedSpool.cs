@@ -21,12 +21,29 @@ internal sealed class StoppedSpool : IDisposable
         var taken = SpoolLock.Take(directory);
         try
         {
-            return new StoppedSpool(taken, SqliteDatabase.Open(Path.Combine(directory, SpoolSchema.FileName)));
+            var path = Path.Combine(directory, SpoolSchema.FileName);
+            var database = SqliteDatabase.Open(path);
+            KeepReserve(database, path);
+            return new StoppedSpool(taken, database);
         }
         catch (IOException)
         {
             taken.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>Without this, closing the connection would delete the write-ahead log and shorten the database. Their
+    /// spare room is what lets a node start on a full disk.</summary>
+    private static void KeepReserve(SqliteDatabase database, string path)
+    {
+        try
+        {
+            if (!database.IsReadOnly) database.Reserve(path);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            // A damaged index must still open: the first query reports it, and the next start rebuilds it.
         }
     }
 
