@@ -61,7 +61,7 @@ internal sealed class NodeProcess(
     public static async Task<int> RunAsync(NodeSettings settings, ProcessLog log, CancellationToken cancel)
     {
         MemoryRelease.EndPhase();
-        settings = StorageLocation.ChooseForAlloy(settings, log);
+        if (!StorageLocation.TryChooseForAlloy(ref settings, log)) return 1;
         var reader = new ConfigurationReader(
             settings.Stability, settings.Format, new HostInspection(), isRunning: true)
         {
@@ -193,7 +193,15 @@ internal sealed class NodeProcess(
 
     private async Task<int> RunToEndAsync(NodeBuilder builder, Func<BuiltNode, Task<int>> serve)
     {
-        var (code, delivery) = await builder.BuildAsync(async node => (await serve(node), node.Delivery));
+        ITimer? drain = null;
+        var (code, delivery) = await builder.BuildAsync(async node =>
+        {
+            var exit = await serve(node);
+            if (exit == 0)
+                drain = LastDrain.Start(node.Delivery, builder.Events, LastDrain.FindDuration(settings), _time);
+            return (exit, node.Delivery);
+        });
+        drain?.Dispose();
         if (code == 0 && delivery.BytesLeft > 0) BacklogWarning.Write(settings, delivery.BytesLeft, log);
         return code;
     }

@@ -9,12 +9,22 @@ namespace Weir.Node.Hosting;
 internal static class StorageLocation
 {
     /// <summary>Chooses the storage path of a node that runs with Alloy's command line in Weir's container image.
-    /// Elsewhere, it returns the settings unchanged. Call it before anything is stored.</summary>
-    public static NodeSettings ChooseForAlloy(NodeSettings settings, IProcessLog log)
+    /// Elsewhere, it leaves the settings unchanged. Call it before anything is stored.</summary>
+    /// <returns>False if the node cannot start. The reason is logged.</returns>
+    public static bool TryChooseForAlloy(ref NodeSettings settings, IProcessLog log)
     {
-        if (settings.Dialect != Dialect.Alloy || ImageVolume.Find() is not { } volume) return settings;
+        if (settings.Dialect != Dialect.Alloy || ImageVolume.Find() is not { } volume) return true;
         var parent = Path.GetDirectoryName(Path.GetFullPath(settings.StoragePath))!;
-        return Apply(settings, volume.Choose(new StorageChoice(settings.StoragePath), parent), log);
+        try
+        {
+            settings = Apply(settings, volume.Choose(new StorageChoice(settings.StoragePath), parent, log), log);
+            return true;
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            log.Write(LogSeverity.Error, "node", "cannot start", new LogField("error", unusable.Message));
+            return false;
+        }
     }
 
     /// <summary>Chooses the storage path from the Promtail file, unless <c>--storage.path</c> is given.</summary>
@@ -23,7 +33,7 @@ internal static class StorageLocation
         if (settings.StoragePath.Length > 0 || early is { Plans: null }) return settings;
         var positions = Path.GetFullPath(early?.PositionsFile ?? "positions.yaml");
         var usual = new PromtailStorage(Environment.GetEnvironmentVariable).Choose(positions);
-        return Apply(settings, ImageVolume.Find()?.Choose(usual, positions) ?? usual, log);
+        return Apply(settings, ImageVolume.Find()?.Choose(usual, positions, log) ?? usual, log);
     }
 
     private static NodeSettings Apply(NodeSettings settings, StorageChoice choice, IProcessLog log)

@@ -6,6 +6,8 @@ internal static class SpoolLock
     private const int WouldBlock = 11; // EWOULDBLOCK: another process holds the lock
     private const string Name = "lock";
 
+    public static bool IsLock(string path) => Path.GetFileName(path) == Name;
+
     /// <summary>Checks that no other process uses the spool, if there is one. Changes nothing.</summary>
     /// <exception cref="SpoolException">Another process is using the spool.</exception>
     public static void Check(string directory)

@@ -10,6 +10,9 @@ public sealed record SpoolOptions
     /// <summary>The default budget. On most hosts it is enough for an outage of several days.</summary>
     public const long BytesDefault = 10L << 30;
 
+    /// <summary>The default of <see cref="DiskShareMax"/>.</summary>
+    public const double DiskShareDefault = 0.8;
+
     /// <summary>The size at which a segment file is closed and a new one begins. The last commit can take a file beyond
     /// it. Smaller files can be deleted sooner, while larger ones mean fewer files to create and delete.</summary>
     public const long SegmentBytesMax = 16L << 20;
@@ -26,7 +29,7 @@ public sealed record SpoolOptions
     /// <see cref="BytesMin"/>. It is measured at the start and whenever the budget is used up. Default 0.8: the rest is
     /// for other programs.
     /// </summary>
-    public double DiskShareMax { get; init; } = 0.8;
+    public double DiskShareMax { get; init; } = DiskShareDefault;
 
     /// <summary>The part of the budget that dead letters may use. When they need more, the oldest are removed. Default
     /// 512 MiB, at most a quarter of the budget.</summary>

@@ -43,6 +43,48 @@ public sealed class FullDiskTests : IDisposable
         Assert.Equal(again[0].Id, Assert.Single(await rig.ReadAllAsync()).Id);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stopped_spool_that_was_read_or_changed_still_opens_on_a_full_disk(bool changes)
+    {
+        await using var rig = Open();
+        var position = SpoolRig.Position("a.log", 1);
+        await rig.Spool.CommitAsync(new() { Fragments = [SpoolRig.Fragment(1)], Positions = [position] }, default);
+        await rig.Spool.DisposeAsync();
+        var length = new FileInfo(rig.Database).Length;
+
+        using (var stopped = StoppedSpool.Open(rig.Directory))
+        {
+            Assert.Equal(11, stopped.Waiting);
+            if (changes) stopped.Forget([position.Source]);
+        }
+
+        _disk.Fill();
+        Assert.InRange(new FileInfo(rig.Database).Length, length, long.MaxValue);
+        Assert.Equal(changes ? 0 : 1, rig.Open().PositionsAtOpen.Count);
+        await rig.AcknowledgeAsync(await rig.ReadAllAsync());
+        Assert.Equal(0, rig.Spool.Usage.Fragments);
+    }
+
+    [Fact]
+    public async Task A_storage_moves_to_another_file_system_once_that_has_room()
+    {
+        await using var rig = new SpoolRig();
+        var source = Path.Combine(rig.Directory, "storage");
+        var target = Path.Combine(_disk.Path, "storage");
+        await StorageMoveTests.UseAsync(source, backlog: 3);
+        var move = new StorageMove(source, target) { MeasureFree = _ => long.MaxValue };
+        _disk.Fill();
+
+        Assert.Throws<IOException>(move.Run);
+        move.Resume();
+        _disk.Free();
+        move.Run();
+
+        Assert.Equal(3, await StorageMoveTests.UseAsync(target));
+    }
+
     [Fact]
     public async Task What_is_acknowledged_on_a_full_disk_makes_room_without_anybodys_help()
     {

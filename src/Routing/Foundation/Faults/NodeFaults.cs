@@ -66,6 +66,23 @@ internal static class NodeFaults
             + "outside a volume is lost when the container is recreated",
     };
 
+    public static readonly FaultKind VolumeUnused = new("node.volume_unused", FaultLevel.Warning)
+    {
+        Meaning = "A volume was added for the storage of a container, and Weir could not move its spool there.",
+        Cause = "the spool stays in {storage}, where `docker compose down` can lose it, because it cannot be moved to "
+            + "{subject}: {error}",
+        Remedy = "give the container's user a writable volume of its own with enough room, and restart the container",
+    };
+
+    public static readonly FaultKind BacklogLeft = new("node.backlog_left", FaultLevel.Warning)
+    {
+        Meaning = "A container has a spool in its storage volume, and another with undelivered data in the image's "
+            + "volume.",
+        Cause = "the spool in {subject} has undelivered data that is not sent, because Weir uses the one in {storage}",
+        Remedy = "recreate the container without the volume that has {storage}, wait until `weir lanes` and "
+            + "`weir deadletters` show nothing undelivered, and add the volume again",
+    };
+
     public static readonly FaultKind UnitMissing = new("node.unit_missing", FaultLevel.Warning)
     {
         Meaning = "Weir runs in a service that it has taken over, and the unit file is deleted or masked. Removing the "
