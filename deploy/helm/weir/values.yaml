@@ -124,7 +124,7 @@ events:
   # Notifications from this pod when there are no writers. It has the keys of writers.alerting.
   alerting: {}
   persistence:
-    # Without a volume, a new pod resends the events that the API server still has.
+    # Without a volume, a new pod asks Loki which events it has, and loses older ones that were undelivered.
     enabled: false
     size: 2Gi
     storageClass: ""

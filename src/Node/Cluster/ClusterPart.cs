@@ -53,7 +53,7 @@ internal sealed class ClusterPart
         var self = new NodeSelf(ties.Id ?? identity.Id, ties.Name, ties.Roles, NodeVersion.Text, time.GetUtcNow());
         var description = new NodeDescription(
             running, delivery, ties.Broker, ties.Shards, ties.ShardCount, () => address().Authority,
-            new TrafficMeter(events.Metrics, time), new SpoolForecast(time))
+            new TrafficMeter(events.Metrics, time), new SpoolForecast(time, events.HeldSources))
         {
             IsPromtail = isPromtail ?? (() => false),
         };

@@ -99,6 +99,14 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// timestamps.</summary>
     internal bool HasOldLines { get; set; }
 
+    /// <summary>Whether an earlier collector may have delivered the checkpoint's lines, with the same timestamps. They
+    /// are then looked up at the endpoint before they are sent.</summary>
+    internal bool IsInDoubt { get; set; }
+
+    /// <summary>Reads the urgency of the checkpoint's lines, on any thread. It can rise while they wait. Null if they
+    /// can always wait.</summary>
+    internal Func<Urgency>? ReadUrgency { get; set; }
+
     /// <summary>The <see cref="Entry.Resume"/> value that corresponds to offset 0 of the current file. It is positive
     /// if stages still held lines of the previous file at a rotation, so that those lines have lower values than all
     /// lines of this file.</summary>
@@ -217,6 +225,8 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
         var checkpoint = ledger.Begin(next);
         (checkpoint.IsAwaited, checkpoint.ResumeBase, checkpoint.Earlier) = (IsAwaited, ResumeBase, earlier);
         checkpoint.HasOldLines = HasOldLines;
+        checkpoint.IsInDoubt = IsInDoubt;
+        checkpoint.ReadUrgency = ReadUrgency;
         return checkpoint;
     }
 }

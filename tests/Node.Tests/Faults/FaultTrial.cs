@@ -52,6 +52,8 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
 
     protected string SpoolPath => Path.Combine(Folder.FullName, "spool");
 
+    protected long SpoolBytesMax { get; set; } = SpoolOptions.BytesDefault;
+
     private protected FaultyFileSystem FileSystem { get; } = new();
 
     /// <summary>Null: the node does not check its host.</summary>
@@ -79,7 +81,8 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
         var (log, metrics) = (new ProcessLog(TextWriter.Null, Time), new MetricRegistry());
         var stop = (_stop = new()).Token;
         Events = new NodeEvents(Log, metrics);
-        var builder = new NodeBuilder(log, Events, new SpoolOptions { Directory = SpoolPath })
+        var spool = new SpoolOptions { Directory = SpoolPath, BytesMax = SpoolBytesMax };
+        var builder = new NodeBuilder(log, Events, spool)
         {
             Time = Time,
             IsPromtail = () => _reader.IsPromtail,

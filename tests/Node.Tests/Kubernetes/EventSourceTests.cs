@@ -1,6 +1,7 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Events;
 using Weir.Node.Sources;
+using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -118,6 +119,24 @@ public sealed class EventSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_the_first_list_without_a_position_is_in_doubt()
+    {
+        var doubts = new DoubtRecorder();
+        _cluster.Put(All, Event("a", "1"));
+        await StartAsync(options => options with { ForwardTo = [doubts, _receiver] });
+        await _receiver.LinesAsync(1);
+        _cluster.Put(All, Event("b", "2"));
+        await _receiver.LinesAsync(2);
+        await StopAsync();
+        _cluster.Put(All, Event("c", "3"));
+        _cluster.ForgetHistory();
+        await StartAsync(options => options with { ForwardTo = [doubts, _receiver] });
+        await _receiver.LinesAsync(3);
+
+        Assert.Equal([true, false, false], doubts.Seen);
+    }
+
+    [Fact]
     public async Task A_cluster_that_refuses_is_named_and_asked_again()
     {
         _cluster.Refusal = "events is forbidden";
@@ -159,5 +178,28 @@ public sealed class EventSourceTests : IAsyncLifetime
     {
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private sealed class DoubtRecorder : ILogsReceiver, ILogsInlet
+    {
+        public List<bool> Seen { get; } = [];
+
+        public bool HoldsLines => false;
+
+        public ILogsInlet Open() => this;
+
+        public ValueTask SendAsync(LogBatch batch, CancellationToken cancel)
+        {
+            Seen.Add(batch.Checkpoint!.IsInDoubt);
+            batch.Dispose();
+            return default;
+        }
+
+        public ValueTask ReleaseAsync(bool ending, CancellationToken cancel) => default;
+
+        public void Dispose()
+        {
+            // Nothing is held.
+        }
     }
 }

@@ -86,13 +86,17 @@ public abstract class BacklogRig : IAsyncLifetime
 
     /// <summary>Returns when the line is stored, in a fragment of its own. Each tenant has its own source.</summary>
     /// <param name="noise">Incompressible bytes after the line's first word.</param>
-    protected async Task SendAsync(string word, string tenant = "t", int noise = 0)
+    /// <param name="readUrgency">If given, the line comes from a second file of the source.</param>
+    private protected async Task SendAsync(
+        string word, string tenant = "t", int noise = 0, Func<Urgency>? readUrgency = null)
     {
-        var (source, number) = (new SourceKey($"loki.source.file.{tenant}", "log"), Interlocked.Increment(ref _sent));
+        var source = new SourceKey($"loki.source.file.{tenant}", readUrgency is null ? "log" : "other log");
+        var number = Interlocked.Increment(ref _sent);
         var bytes = new byte[noise * 3 / 4];
         new Random((int)number).NextBytes(bytes);
         var batch = new LogBatch(noise + 256, 1) { Checkpoint = Delivery.Positions.Begin(new(source, number, "")) };
         batch.Checkpoint.IsAwaited = true;
+        batch.Checkpoint.ReadUrgency = readUrgency;
         batch.Add(
             1_700_000_000_000_000_000L + number, _labels.Of([new Label("__tenant_id__", tenant), new("job", "j")]),
             Encoding.UTF8.GetBytes($"{word} {Convert.ToBase64String(bytes)}"), 0);

@@ -102,6 +102,8 @@ internal sealed class EventWatch(
     {
         var events = new List<ClusterEvent>();
         var before = _version == 0 ? readBefore() : 0;
+        // Without any position, a pod that has lost its storage cannot tell which events its predecessor has sent.
+        var isInDoubt = _version == 0 && before == 0;
         var version = ClusterEvent.VersionOf(
             await api.ListAsync<ClusterEvent>(_path, "", events.Add, KubernetesApi.PageObjects, cancel));
         if (version < _version)
@@ -113,7 +115,7 @@ internal sealed class EventWatch(
         }
 
         var unread = events.Where(one => one.Version > _version && one.Time > before).OrderBy(one => one.Version);
-        foreach (var some in unread.Chunk(BatchEvents)) await SendAsync(some, inlet, cancel);
+        foreach (var some in unread.Chunk(BatchEvents)) await SendAsync(some, isInDoubt, inlet, cancel);
         (_version, _isListed) = (version, true);
         Say(null);
     }
@@ -140,7 +142,8 @@ internal sealed class EventWatch(
 
                 if (!await next) return;
                 var change = changes.Current;
-                if (change.Kind == ChangeKind.Present) await SendAsync([change.Object], inlet, cancel);
+                if (change.Kind == ChangeKind.Present)
+                    await SendAsync([change.Object], isInDoubt: false, inlet, cancel);
                 _version = ClusterEvent.VersionOf(change.Version);
             }
         }
@@ -152,7 +155,7 @@ internal sealed class EventWatch(
         }
     }
 
-    private async ValueTask SendAsync(ClusterEvent[] events, FanOut inlet, CancellationToken cancel)
+    private async ValueTask SendAsync(ClusterEvent[] events, bool isInDoubt, FanOut inlet, CancellationToken cancel)
     {
         LogBatch? batch = new(entries: events.Length);
         try
@@ -171,6 +174,7 @@ internal sealed class EventWatch(
             }
 
             batch.Checkpoint = positions.Begin(new SourcePosition(_source, events[^1].Version, ""));
+            batch.Checkpoint.IsInDoubt = isInDoubt;
             // Event times are not in order, so give the backlog the latest time seen so far instead of this event's
             // time.
             Backlog.NoteSending(_latest = Math.Max(_latest, events[0].Time));

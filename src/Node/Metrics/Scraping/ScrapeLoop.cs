@@ -78,6 +78,7 @@ internal sealed class ScrapeLoop(
     public async Task RunAsync(CancellationToken cancel)
     {
         await using var stopping = cancel.Register(_wake.Pulse);
+        using var share = host.Events.HeldSources.AddUnpausable();
         try
         {
             while (true)

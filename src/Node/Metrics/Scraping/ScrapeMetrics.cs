@@ -38,6 +38,8 @@ internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, Le
     /// <inheritdoc/>
     public string Source => component;
 
+    public bool CanWait => false;
+
     public Metric Targets { get; } = metrics.Gauge(
         "prometheus_scrape_targets_gauge", "Number of targets this component is configured to scrape", Id)
         .With(component);

@@ -373,7 +373,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         // Stopping the tails closes files that were deleted but still open. So repeat the search for paths that were
         // being tailed and have vanished, as after a restart.
         _vanished = null;
-        foreach (var tail in tails) tail.Cancel();
+        await PerishableFiles.FinishAsync(tails);
         foreach (var tail in tails) await tail.DisposeAsync();
     }
 

@@ -19,6 +19,8 @@ internal sealed class GelfMetrics(NodeEvents events, string component) : ILossCo
     /// <inheritdoc/>
     public string Source => component;
 
+    public bool CanWait => false;
+
     public Metric Lines { get; } = events.Metrics.Counter(
         "gelf_target_entries_total", "Total number of successful entries sent to the gelf target", Id).With(component);
 

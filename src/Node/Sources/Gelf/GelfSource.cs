@@ -66,6 +66,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
     {
         var lines = new GelfLines(Host, () => _arguments.Current!, _metrics);
         using var inlet = new FanOut(() => _arguments.Current!.ForwardTo) { Source = Host };
+        using var share = Events.HeldSources.AddUnpausable();
         using var handOver = new HandOverTime(cancel);
         try
         {

@@ -8,7 +8,7 @@ namespace Weir.Node.Sources.Syslog;
 
 /// <summary>Receives messages from a UDP socket. One loop drains the socket, and another feeds the pipeline.</summary>
 internal sealed class UdpListener(
-    SyslogContext context, ListenerProgress progress, ListenSocket socket, Func<SyslogForm> form)
+    SyslogContext context, ListenerProgress progress, ListenSocket socket, Func<SyslogForm> form) : ILossCounter
 {
     /// <summary>Maximum lines per batch. A batch is also sent when its buffer is full.</summary>
     private const int BatchLinesMax = 4096;
@@ -19,6 +19,12 @@ internal sealed class UdpListener(
     private readonly SyslogLines _lines = new(context.Host, form);
     private readonly SocketDrops _drops = socket.Drops;
     private bool _arePeersNamed; // whether the host names of the cached senders were looked up
+
+    string ILossCounter.Source => context.Host.Id;
+
+    bool ILossCounter.CanWait => false;
+
+    void ILossCounter.GiveUp(int lines) => context.Metrics.GiveUp(lines);
 
     /// <summary>Runs until the listener is stopped, or another listener takes over its port.</summary>
     /// <exception cref="SocketException">The socket cannot be read.</exception>
@@ -39,6 +45,7 @@ internal sealed class UdpListener(
     private async Task FeedAsync(DatagramQueue queue, CancellationToken cancel)
     {
         using var inlet = new FanOut(context.ForwardTo) { Source = context.Host };
+        using var share = context.Host.Events.HeldSources.AddUnpausable();
         using var handOver = new HandOverTime(cancel);
         try
         {
@@ -72,7 +79,7 @@ internal sealed class UdpListener(
         {
             while (next < datagrams.Count)
             {
-                LogBatch? batch = new() { Losses = context.Metrics };
+                LogBatch? batch = new() { Losses = this };
                 try
                 {
                     BeginBatch();

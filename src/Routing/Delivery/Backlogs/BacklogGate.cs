@@ -18,6 +18,7 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     // batch.
     private readonly Dictionary<SourceKey, FragmentKey> _deferred = [];
     private volatile bool _isInUse;
+    private volatile bool _isAtShare; // a source waits because the rest of the spool is for those that cannot
     private volatile LimitPlan _plan = new([], null);
     private long _limitMin = long.MaxValue; // the lowest max_bytes of all endpoints
 
@@ -52,23 +53,24 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     /// <summary>Measures the backlogs of the endpoints that have a limit. One caller at a time.</summary>
     public LimitPlan UpdatePlan()
     {
-        var room = new SpoolRoom(spool.Usage);
+        var room = lanes.MeasureRoom();
         var (limited, limitMin) = lanes.CaptureLimited();
         Volatile.Write(ref _limitMin, limitMin);
-        return _plan = BacklogLimiter.Plan(limited, room);
+        return _plan = BacklogLimiter.Plan(limited, room, _isAtShare);
     }
 
     /// <summary>Finds a full lane among those that receive the fragments of a key.</summary>
-    public FullLane? FindFull(FragmentKey key)
+    public FullLane? FindFull(FragmentKey key, Urgency urgency = Urgency.Perishable)
     {
         ByteGate? intake;
         lock (_gate) intake = _intakes.GetValueOrDefault(key.Destination);
         if (intake is null) return null;
-        var (room, plan) = (new SpoolRoom(spool.Usage), _plan);
+        var room = lanes.MeasureRoom();
+        var plan = _plan;
         // Batches that are not encoded yet count with their full size, so that they cannot overrun the reserve.
         var free = room.Free - committer.PendingBytes - intake.Bytes;
-        return free > 0 && plan.OverLimit.Count == 0 ? null
-            : BacklogLimiter.FindFull(lanes.Capture(key), plan, room, free);
+        return free > room.Share && plan.OverLimit.Count == 0 ? null
+            : BacklogLimiter.FindFull(lanes.Capture(key), plan, room, free, urgency);
     }
 
     /// <summary>Returns when the lanes of a key have room for a batch.</summary>
@@ -79,13 +81,13 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     public async ValueTask<bool> PassAsync(IBatch batch, FragmentKey key, CancellationToken cancel)
     {
         var hasWaited = false;
-        while (FindBlocked(batch.Checkpoint, key) is { } blocked)
+        while (FindBlocked(batch, key) is { } blocked)
         {
             Waiters waiters;
             lock (_gate)
             {
                 waiters = GetWaiters(blocked);
-                waiters.Sources[batch.Source] = waiters.Sources.GetValueOrDefault(batch.Source) + 1;
+                waiters.Batches.Add(batch);
             }
 
             try
@@ -95,8 +97,7 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
             }
             finally
             {
-                lock (_gate)
-                    if (--waiters.Sources[batch.Source] == 0) waiters.Sources.Remove(batch.Source);
+                lock (_gate) waiters.Batches.Remove(batch);
             }
         }
 
@@ -109,13 +110,17 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     {
         KeyValuePair<FragmentKey, Waiters>[] all;
         lock (_gate) all = [.. _waiting];
-        var blocked = new List<(string, FullLane)>();
+        var blocked = new List<(string Source, FullLane By)>();
         foreach (var (key, waiters) in all)
         {
-            var full = FindFull(key);
+            // If the most urgent batch has room, all are released, and the others wait again.
+            Urgency urgency;
+            lock (_gate) urgency = waiters.Batches.Select(GetUrgency).DefaultIfEmpty().Max();
+            var full = FindFull(key, urgency);
             lock (_gate)
             {
-                if (full is { } lane) blocked.AddRange(waiters.Sources.Keys.Select(source => (source, lane)));
+                var sources = waiters.Batches.Select(batch => batch.Source).Distinct();
+                if (full is { } lane) blocked.AddRange(sources.Select(source => (source, lane)));
                 else if (_waiting.Remove(key)) waiters.Gate.Raise();
             }
         }
@@ -127,15 +132,35 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
             _isInUse = _waiting.Count > 0;
         }
 
+        _isAtShare = blocked.Exists(one => one.By.IsAtShare);
         return blocked;
     }
 
-    private FragmentKey? FindBlocked(Checkpoint? checkpoint, FragmentKey key)
+    private static Urgency GetUrgency(IBatch batch)
     {
-        if (_isInUse && checkpoint is { IsSent: false })
-            lock (_gate)
-                if (_deferred.TryGetValue(checkpoint.Source, out var earlier)) return earlier;
-        if (FindFull(key) is not { } full) return null;
+        if (batch.Losses is { } source) return source.CanWait ? Urgency.CanWait : Urgency.Perishable;
+        // A processor that merges batches may have removed the trace of a scrape.
+        if (batch.Checkpoint is null) return Urgency.Perishable;
+        return batch.Checkpoint.ReadUrgency?.Invoke() ?? Urgency.CanWait;
+    }
+
+    private FragmentKey? FindDeferred(Checkpoint? checkpoint)
+    {
+        if (!_isInUse || checkpoint is not { IsSent: false }) return null;
+        lock (_gate) return _deferred.TryGetValue(checkpoint.Source, out var earlier) ? earlier : null;
+    }
+
+    private FragmentKey? FindBlocked(IBatch batch, FragmentKey key)
+    {
+        var checkpoint = batch.Checkpoint;
+        var urgency = GetUrgency(batch);
+        if (FindDeferred(checkpoint) is { } earlier)
+        {
+            // The lane may be full only for less urgent sources.
+            if (urgency == Urgency.CanWait || FindFull(earlier, urgency) is not null) return earlier;
+        }
+
+        if (FindFull(key, urgency) is not { } full) return null;
         if (full.IsUrgent || checkpoint is not { IsSent: true }) return key;
         lock (_gate)
         {
@@ -155,6 +180,6 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
         return waiters;
     }
 
-    /// <param name="Sources">Number of waiting batches, by component.</param>
-    private sealed record Waiters(PauseGate Gate, Dictionary<string, int> Sources);
+    /// <param name="Batches">The batches that wait. Their owners do not change them meanwhile.</param>
+    private sealed record Waiters(PauseGate Gate, HashSet<IBatch> Batches);
 }

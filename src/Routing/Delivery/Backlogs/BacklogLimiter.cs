@@ -1,3 +1,4 @@
+using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 
@@ -39,8 +40,11 @@ internal static class BacklogLimiter
     /// <summary>Finds a lane that has no room for a batch, preferring a stalled lane.</summary>
     /// <param name="lanes">The lanes of the batch's destination, tenant and partition.</param>
     /// <param name="free">The bytes left for backlogs once the data in memory is stored.</param>
-    public static FullLane? FindFull(List<LaneSnapshot> lanes, LimitPlan plan, SpoolRoom room, long free)
+    public static FullLane? FindFull(
+        List<LaneSnapshot> lanes, LimitPlan plan, SpoolRoom room, long free, Urgency urgency)
     {
+        // Data that would be lost otherwise ignores max_bytes, and leaves healthy lanes only a part of the reserve.
+        if (urgency == Urgency.LastChance && free > room.Margin - room.Reserve) return null;
         FullLane? found = null;
         foreach (var lane in lanes)
         {
@@ -48,10 +52,15 @@ internal static class BacklogLimiter
             if (endpoint == LaneKey.Decision || lane.Route.GetRule(tenant) == TenantRule.Skip) continue;
             var (isStalled, drops) = (IsStalled(lane.Status), MayDrop(lane));
             var isAtLimit = plan.OverLimit.Contains((destination, endpoint)) && IsBehind(lane);
-            var freeMin = lane.IsBesideStorm ? -room.Margin : 0;
+            // A lane that drops makes its own room, for all of its sources.
+            var share = urgency == Urgency.CanWait && !drops ? room.Share : 0;
+            var freeMin = lane.IsBesideStorm ? share - room.Margin : share;
             var isAtReserve = free <= freeMin && (isStalled || lane.Bytes > room.Margin || free < -room.Margin);
             if (!(isAtLimit || isAtReserve) || (drops && !lane.CanDrop)) continue;
-            found = new FullLane(lane.Key, isStalled && !drops, isAtReserve, IsUrgent: room.Free < -room.Margin);
+            found = new FullLane(lane.Key, isStalled && !drops, isAtReserve, IsUrgent: room.Free < share - room.Margin)
+            {
+                IsAtShare = isAtReserve && free > 0,
+            };
             if (found.Value.IsStalled) break;
         }
 
@@ -61,8 +70,11 @@ internal static class BacklogLimiter
     /// <summary>Compares each endpoint's backlog with its limit, and chooses the largest lane that must
     /// shrink.</summary>
     /// <param name="lanes">All lanes of the destinations in which an endpoint has a limit.</param>
-    public static LimitPlan Plan(List<LaneSnapshot> lanes, SpoolRoom room)
+    /// <param name="isAtShare">Whether a source waits because the rest of the spool is for those that cannot. Lanes
+    /// that drop then make room for it, as they do in a full spool.</param>
+    public static LimitPlan Plan(List<LaneSnapshot> lanes, SpoolRoom room, bool isAtShare)
     {
+        var shortfall = room.Margin + (isAtShare ? room.Share : 0) - room.Free;
         HashSet<(string, string)> overLimit = [];
         (LaneSnapshot Lane, long Bytes)? largest = null;
         var copies = lanes.ToLookup(lane => lane.Key with { Endpoint = "" });
@@ -75,8 +87,8 @@ internal static class BacklogLimiter
             {
                 if (!lane.CanDrop || !MayDrop(lane) || lane.Bytes <= largest?.Lane.Bytes) continue;
                 if ((excess > 0 && IsBehind(lane))
-                    || (room.Free < room.Margin && WouldFreeRoom(lane, copies[lane.Key with { Endpoint = "" }], room)))
-                    largest = (lane, excess > 0 ? excess : room.Margin - room.Free);
+                    || (shortfall > 0 && WouldFreeRoom(lane, copies[lane.Key with { Endpoint = "" }], room)))
+                    largest = (lane, excess > 0 ? excess : shortfall);
             }
         }
 

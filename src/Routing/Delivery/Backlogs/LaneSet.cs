@@ -119,6 +119,9 @@ internal sealed class LaneSet(
         return found;
     }
 
+    /// <summary>Measures the room that the lanes have in the spool.</summary>
+    public SpoolRoom MeasureRoom() => new(spool.Usage, context.Events.HeldSources.HasUnpausable);
+
     /// <summary>Captures the backlogged lanes of the destinations in which an endpoint has a limit.</summary>
     /// <returns>The lanes, and the lowest <c>max_bytes</c> of all endpoints.</returns>
     public (List<LaneSnapshot> Lanes, long LimitMin) CaptureLimited()

@@ -379,7 +379,7 @@ internal sealed class CommitterLoop(
             var fragment = _round[i].Fragment;
             Debug.Assert(i == 0 || _round[i - 1].Fragment.Id < fragment.Id, "lanes would change the order of lines");
             Stored?.Invoke(fragment);
-            output(fragment, false);
+            output(fragment, _round[i].IsInDoubt);
             inbox.Free(fragment);
             fragment.Release();
         }

@@ -18,6 +18,9 @@ internal sealed record PendingFragment(Fragment Fragment, Checkpoint[] Checkpoin
     /// <summary>Whether a sender is waiting for the fragment to become durable.</summary>
     public bool IsAwaited => Array.Exists(Checkpoints, static checkpoint => checkpoint.IsAwaited);
 
+    /// <inheritdoc cref="Checkpoint.IsInDoubt"/>
+    public bool IsInDoubt => Array.Exists(Checkpoints, static checkpoint => checkpoint.IsInDoubt);
+
     /// <summary>Discards the fragment before its commit. The sources read its lines again, or count them as
     /// lost.</summary>
     public void Abandon()

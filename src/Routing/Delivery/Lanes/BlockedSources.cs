@@ -34,6 +34,7 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
             .ToDictionary(one => one.Source, one => one.By.Lane.Destination);
         var trouble = blocked.Exists(one => one.By.IsAtReserve)
             ? CommitterEvents.CreateBudgetFault(SpoolFaults.AtReserve, usage) : null;
+        trouble = trouble?.With("has_share", blocked.Exists(one => one.By.IsAtShare));
         var isNews = trouble is not null
             ? events.HeldSources.ReserveFault is null && IsOlder(_fullAt, SameEventWithin)
             : IsOlder(_loggedAt, LogGapMin);

@@ -1,7 +1,9 @@
+using Weir.Routing.Foundation.Metrics;
+
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>Estimates when the spool will be full, from its recent growth. Thread-safe.</summary>
-internal sealed class SpoolForecast(TimeProvider time)
+internal sealed class SpoolForecast(TimeProvider time, HeldSources sources)
 {
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan WindowMin = TimeSpan.FromSeconds(5);
@@ -25,8 +27,11 @@ internal sealed class SpoolForecast(TimeProvider time)
             (elapsed, growth) = (time.GetElapsedTime(_samples[0].At), room.Used - _samples[0].Used);
         }
 
-        if (elapsed < WindowMin || growth <= 0 || room.Free <= 0) return null;
-        var seconds = elapsed.TotalSeconds * room.Free / growth;
+        // The first sources are blocked when only the share is left, and the others when that is used up too.
+        var share = (room with { HasUnpausable = sources.HasUnpausable }).Share;
+        var free = room.Free > share ? room.Free - share : room.Free;
+        if (elapsed < WindowMin || growth <= 0 || free <= 0) return null;
+        var seconds = elapsed.TotalSeconds * free / growth;
         return seconds > Horizon.TotalSeconds ? null : TimeSpan.FromSeconds(Math.Ceiling(seconds));
     }
 }

@@ -164,7 +164,8 @@ internal static class FileFaults
     {
         Meaning = "A file was deleted before all of its lines were in the spool. Weir keeps it open and reads it.",
         Cause = "{subject} was deleted, and {bytes:bytes} of it are still to be read",
-        Remedy = "do not stop or restart Weir until this note is gone, or those lines are lost",
+        Remedy = "do not stop or restart Weir until this note is gone: a stop saves only what reaches the spool and "
+            + "its reserve within 5 s",
         Runbook = "WeirEntriesLost",
     };
 

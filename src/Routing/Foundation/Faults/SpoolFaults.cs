@@ -58,7 +58,8 @@ internal static class SpoolFaults
     public static readonly FaultKind AtReserve = new("spool.at_reserve", FaultLevel.Error)
     {
         Meaning = "The spool is almost full. Sources of stalled lanes are blocked, and the others continue.",
-        Cause = "its budget is used up ({limit:bytes}" + Reduced + "), except for the reserve for healthy lanes",
+        Cause = "its budget is used up ({limit:bytes}" + Reduced + "), except for the reserve for healthy lanes"
+            + "[[{has_share:if} and the share of UDP listeners and scrapes]]",
         Remedy = MakeRoom,
         Runbook = TakesNothing,
     };

@@ -13,6 +13,7 @@ public sealed class HeldSources
     private readonly Dictionary<string, (string Destination, int Waiting)> _sources = new(StringComparer.Ordinal);
     private readonly HashSet<string> _working = new(StringComparer.Ordinal);
     private Dictionary<string, HashSet<string>> _ways = [];
+    private int _unpausable;
 
     /// <summary>Raised when the result of <see cref="HasOtherWay"/> may have changed.</summary>
     internal event Action? Changed;
@@ -27,6 +28,17 @@ public sealed class HeldSources
     /// <summary>Faults about held lines that cannot leave the spool, because the component that held them is no longer
     /// configured and their source has no pipeline. The key is the source and that component.</summary>
     internal ConcurrentDictionary<(SourceKey Source, string Holder), Fault> Stranded { get; } = new();
+
+    /// <summary>Whether a source is running that cannot wait, such as a UDP listener or a scrape.</summary>
+    internal bool HasUnpausable => Volatile.Read(ref _unpausable) > 0;
+
+    /// <summary>Has other sources leave a share of the spool to one that cannot wait, until the result is
+    /// disposed.</summary>
+    internal IDisposable AddUnpausable()
+    {
+        Interlocked.Increment(ref _unpausable);
+        return new Unpausable(this);
+    }
 
     /// <summary>Whether a source feeds a destination that has an endpoint.</summary>
     internal bool HasOtherWay(string source)
@@ -96,5 +108,10 @@ public sealed class HeldSources
             if (waiting == 1) _sources.Remove(source);
             else _sources[source] = (destination, waiting - 1);
         }
+    }
+
+    private sealed class Unpausable(HeldSources sources) : IDisposable
+    {
+        public void Dispose() => Interlocked.Decrement(ref sources._unpausable);
     }
 }

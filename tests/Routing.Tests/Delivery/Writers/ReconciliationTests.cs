@@ -56,6 +56,27 @@ public sealed class ReconciliationTests : ReconciliationRig
     }
 
     [Fact]
+    public void Lines_that_a_source_doubts_are_sent_only_if_the_endpoint_lacks_them()
+    {
+        var endpoint = new StoringEndpoint();
+
+        Run(endpoint, async () =>
+        {
+            await Fixture.SendAsync("one", "two");
+            await Fixture.DeliveredAsync();
+            var again = Fixture.Batch(["one", "two", "three"]);
+            again.Checkpoint = Fixture.Delivery.Positions.Begin(new(new("loki.source.x", "events"), 1, ""));
+            again.Checkpoint.IsInDoubt = true;
+            await SendAsync(again);
+            await Fixture.DeliveredAsync();
+            await Fixture.SendAsync("four");
+        });
+
+        Assert.Equal("one two three four", endpoint.Lines);
+        AssertDelivered("partly", found: 2, missing: 1);
+    }
+
+    [Fact]
     public void The_rest_may_be_in_doubt_again()
     {
         var endpoint = new StoringEndpoint().Then(StoringEndpoint.Timeout, entries: 3)

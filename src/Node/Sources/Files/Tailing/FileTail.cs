@@ -139,6 +139,15 @@ internal sealed class FileTail : IAsyncDisposable
         _watch.Pulse();
     }
 
+    /// <summary>Whether <see cref="Cancel"/> would lose no lines of a deleted file.</summary>
+    public bool MayStop => IsDone || _path.Perishable.IsFinished;
+
+    /// <summary>Lets the rest of a deleted file use the spool's reserve, as the tail is about to be stopped.</summary>
+    public void BeginStop()
+    {
+        if (_path.Perishable.BeginStop(isBehind: Unread is not null)) _watch.Pulse();
+    }
+
     public void Cancel() => _stop.Cancel();
 
     /// <summary>Stops the tail immediately. The next start resumes at the stored position.</summary>
@@ -231,6 +240,7 @@ internal sealed class FileTail : IAsyncDisposable
             // The tail has caught up or is blocked. Show no unread bytes in either case: a blocked tail is only waiting
             // for initial_delay, or has already reported its problem.
             _path.ShowUnread(0);
+            _path.Perishable.Update(_files, sending: null);
             if (_files.Count > 0) _path.NotePassed(0);
             foreach (var file in _files)
             {

@@ -265,7 +265,9 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         try
         {
             path.ShowUnread(files.MeasureUnread(file, from));
+            path.Perishable.Update(files, file);
             checkpoint = file.CreateCheckpoint();
+            checkpoint.ReadUrgency = path.Perishable.ReadUrgency;
             batch.Checkpoint = checkpoint;
             checkpoint.HasOldLines = from < file.InitialSize || file.File.IsCompressed;
         }

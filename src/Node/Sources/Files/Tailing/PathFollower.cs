@@ -86,6 +86,7 @@ internal sealed class PathFollower(
                 CheckWaiting();
                 ShowState(size, sending, from);
                 path.ShowUnread(files.MeasureUnread(sending, from, isWaiting: true));
+                path.Perishable.Update(files, sending);
                 var period = watch.GetPeriod(files.AreWatched);
                 if (!recorder.TryNoteBacklog() && period > PathRecorder.BacklogAfter)
                     period = PathRecorder.BacklogAfter;

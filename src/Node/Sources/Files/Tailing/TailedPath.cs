@@ -37,6 +37,7 @@ internal sealed class TailedPath
         Setting = setting;
         Name = name;
         Hangs = new HangWatch(setting.Time);
+        Perishable = new PerishableFiles(setting.Positions);
         Counters = setting.Metrics.For(name);
     }
 
@@ -129,6 +130,8 @@ internal sealed class TailedPath
     public long ReadAt { get; private set; }
 
     public HangWatch Hangs { get; }
+
+    public PerishableFiles Perishable { get; }
 
     public long UnixNow => UnixNanoseconds.Of(Setting.Time.GetUtcNow());
 
