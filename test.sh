@@ -3,9 +3,9 @@
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
 #   ./test.sh PART   one part of tests/parts.txt: fast, slow, simulations, analyzers, lint, servers, writers or deploy.
 #                    It builds only its own projects
-#   ./test.sh long   everything with more seeds and faults, and with the live tests of 0.3.0
+#   ./test.sh long   everything with more seeds and faults
 #   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method.
-#                    It builds only the projects and earlier releases that they need
+#                    It builds only the projects that they need, and the last release if they need it
 #   ./test.sh coverage [NAME…]   reports the coverage of each folder instead: see tests/coverage.sh
 # Ends with the duration of each step, and one line, "N passed, N failed, N skipped". TestResults/durations.txt has the
 # seconds of each test.
@@ -122,13 +122,6 @@ build_projects() {
 
 needs_last_release() { needs last-release || wants servers writers packages; }
 
-needs_release_0_3() { [ "${WEIR_LONG:-}" = 1 ] && { needs release-0.3 || wants writers; }; }
-
-build_releases() {
-  if needs_last_release; then build_last_release || return; fi
-  if needs_release_0_3; then build_release_0_3; fi
-}
-
 # begin JOB COMMAND…: runs it in the background, with its output in TestResults/JOB.log.
 begin() {
   set -m
@@ -244,7 +237,7 @@ else
   elif [ -n "$(list_projects)" ]; then begin_build build build_projects
   fi
   # The projects depend on each other, so their build leaves part of a core to this one.
-  if [ -z "${WEIR_BUILDS:-}" ] && { needs_last_release || needs_release_0_3; }; then begin_build releases build_releases; fi
+  if [ -z "${WEIR_BUILDS:-}" ] && needs_last_release; then begin_build releases build_last_release; fi
   tests/install.sh "$programs"
   installed=$?
   [[ $installed = [03] ]] || { note failed tests/install.sh; finish; }
@@ -258,7 +251,6 @@ fi
 export WEIR_KUBERNETES=${WEIR_KUBERNETES:-$cache/kubernetes/bin} WEIR_DOCKER_26=${WEIR_DOCKER_26:-$cache/docker-26}
 locate_binaries
 if needs_last_release; then use_last_release; fi
-if needs_release_0_3; then use_release_0_3; fi
 
 if [ -n "$name" ]; then
   [ -n "${WEIR_BINARY:-}" ] || use_binaries

@@ -27,35 +27,26 @@ unpack_builds() {
 build_with_asserts() { dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q; }
 
 last_release=$(cat tests/Cluster.Tests/Releases/last/commit)
-release_0_3=b94b4d8 # the last release whose nodes send no fault codes
 
-# build_release COMMIT COMMAND…: builds a release from the history of this clone, once. A shallow clone has none.
-# The command copies the build to the cache, and gets both folders.
-build_release() {
-  local release=$cache/releases/$1 work=$scratch/release-$1
-  if [ -x "$release/weir" ] || ! git cat-file -e "$1" 2> /dev/null; then return 0; fi
-  say "build the release $1"
+# Builds the last release from the history of this clone, once. A shallow clone has none.
+# The tests start it dozens of times, so it is precompiled like the writers.
+build_last_release() {
+  local release=$cache/releases/$last_release work=$scratch/release-$last_release
+  if [ -n "${WEIR_OLD:-}" ] || [ -x "$release/weir" ] || ! git cat-file -e "$last_release" 2> /dev/null; then return 0; fi
+  say "build the release $last_release"
   rm -rf "$release" "$release.part"
-  mkdir -p "$work" "$cache/releases" && git archive "$1" | tar -C "$work" -x \
+  mkdir -p "$work" "$cache/releases" && git archive "$last_release" | tar -C "$work" -x \
     && dotnet publish "$work/src/Node" -c Release -v q -p:RunAnalyzers=false -p:DebugType=none -o "$work/build" \
-    && "${@:2}" "$work/build" "$release.part" \
+    && tests/precompile.sh "$work/build" "$release.part" \
     && mv "$release.part" "$release" \
     && rm -rf "$work"
 }
 
-# The tests start it dozens of times, so it is precompiled like the writers.
-build_last_release() { [ -n "${WEIR_OLD:-}" ] || build_release "$last_release" tests/precompile.sh; }
-
-build_release_0_3() { [ -n "${WEIR_OLD_0_3:-}" ] || build_release "$release_0_3" cp -r; }
-
-# use_release VARIABLE COMMIT: exports the path of its binary, unless the user has named another one.
-use_release() {
-  if [ -z "${!1:-}" ] && [ -x "$cache/releases/$2/weir" ]; then export "$1=$cache/releases/$2/weir"; fi
+# Exports the path of its binary, unless the user has named another one.
+use_last_release() {
+  local binary=$cache/releases/$last_release/weir
+  if [ -z "${WEIR_OLD:-}" ] && [ -x "$binary" ]; then export WEIR_OLD=$binary; fi
 }
-
-use_last_release() { use_release WEIR_OLD "$last_release"; }
-
-use_release_0_3() { use_release WEIR_OLD_0_3 "$release_0_3"; }
 
 # Sets $native and $precompiled. These builds take minutes, so they are kept until one of their inputs changes.
 locate_binaries() {

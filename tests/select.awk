@@ -1,5 +1,5 @@
 # Reads the sources of the test projects, and prints what the tests need whose full name contains NAME, one word a line:
-# their projects, last-release, release-0.3 and throughput. A test needs whatever its file, or that of a base class, names.
+# their projects, last-release and throughput. A test needs whatever its file, or that of a base class, names.
 #   awk -v name=NAME -f tests/select.awk tests/PROJECT.Tests/….cs…
 
 /^namespace / { namespace[FILENAME] = substr($2, 1, length($2) - 1) }
@@ -22,7 +22,6 @@ is_test && /^ *public / && match($0, /[A-Za-z0-9_]+\(/) {
 }
 
 /Need\.FormerRelease|"WEIR_OLD"/ { needs[FILENAME] = needs[FILENAME] "last-release\n" }
-/Need\.Release030/ { needs[FILENAME] = needs[FILENAME] "release-0.3\n" }
 /"bench\/Throughput"/ { needs[FILENAME] = needs[FILENAME] "throughput\n" }
 
 # The entries of a table for a class and for its base classes.

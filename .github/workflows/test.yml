@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # earlier releases are built from the history
+          fetch-depth: 0 # the last release is built from the history
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v4
@@ -39,7 +39,6 @@ jobs:
       - run: .ci/build "$KIND" artifacts/builds
         env:
           KIND: ${{ matrix.kind }}
-          WEIR_LONG: ${{ inputs.mode == 'long' && 1 || 0 }}
       - uses: actions/upload-artifact@v4
         with:
           name: build-${{ matrix.kind }}

@@ -34,7 +34,6 @@ public enum Need
     Promtail,
     Pushgateway,
     RabbitMq,
-    Release030,
     Tinyproxy,
     Tmux,
 }

@@ -62,8 +62,6 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.ProcessExporter => Package("prometheus-process-exporter", "prometheus-process-exporter"),
         Need.Prometheus => Package("prometheus", "promtool"),
         Need.RabbitMq => Package("rabbitmq-server", "/usr/lib/rabbitmq/lib"),
-        Need.Release030 => Environment.GetEnvironmentVariable("WEIR_OLD_0_3") is { Length: > 0 }
-            ? null : "release 0.3.0: WEIR_OLD_0_3 names its binary, and ./test.sh long builds it",
         Need.Promtail => Environment.GetEnvironmentVariable("WEIR_PROMTAIL") is { Length: > 0 }
             ? null : "Promtail: WEIR_PROMTAIL names its binary",
         Need.Tinyproxy => Package("tinyproxy-bin", "tinyproxy"),

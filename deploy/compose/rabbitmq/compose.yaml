@@ -1,5 +1,4 @@
 # A fleet over RabbitMQ on one machine: three brokers, two writers, two agents, Loki, Prometheus, Grafana. ../fleet needs no broker.
-# A stack that was started in ../fleet by Weir 0.1.0 goes on with its volumes: move .env and token here, and add `-p fleet` to each command.
 #   ./init.sh && docker compose up --build
 # Grafana: http://127.0.0.1:3000; the whole cluster, asked of one writer:
 #   docker compose exec writer-1 /usr/lib/weir/weir status --token-file /etc/weir/token

@@ -60,8 +60,6 @@ class ChartTests(unittest.TestCase):
 
         for values, expected in [
             ('{}', ['true']),
-            ('image: {tag: 0.10.0}', ['true']),
-            ('image: {tag: 0.9.0}', []),
             ('agents: {podLogs: {excludeNamespaces: [a], labels: {team: team}}}', ['true']),
             ('agents: {podLogs: {excludeAnnotations: {logs: "false"}}}', ['false']),
             ('loki: {tenantLabel: namespace}', ['true']),
@@ -227,7 +225,6 @@ class ChartTests(unittest.TestCase):
             for chart, options, expected in [
                 (CHART, f'{workloads},store.maxBytes=1Gi', []),
                 (CHART, f'{workloads},events.workloads.enabled=false', ['events.alerting.notifyOn']),
-                (CHART, f'{workloads},image.tag=0.8.0', ['events.alerting.notifyOn']),
                 (CHART, f'{of_writers},events.enabled=false', ['writers.alerting.notifyOn']),
                 (reused, of_writers, ['writers.alerting.notifyOn']),
                 (CHART, '--set store.maxBytes=5GiB', ['store.maxBytes']),
@@ -237,7 +234,7 @@ class ChartTests(unittest.TestCase):
                 self.assertEqual(expected, re.findall(r'WARNING: (\S+)', notes), options)
 
     def test_the_watcher_and_its_permissions_come_and_go_together(self):
-        for value, is_on in ('image.tag=0.10.0', True), ('events.workloads.enabled=false', False), ('image.tag=0.8.0', False):
+        for value, is_on in ('events.workloads.enabled=true', True), ('events.workloads.enabled=false', False):
             objects = render(f'--set {value}')
             self.assertEqual(is_on, 'agents = "default/weir-agent"' in str(objects))
             self.assertEqual(is_on, len(objects['ClusterRole', 'weir-events.default']['rules']) > 1)

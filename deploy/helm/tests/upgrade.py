@@ -18,7 +18,7 @@ VALUES = {
 def expect_same_streams(tag):
     # Lines that were written after the last pod became ready must take part.
     time.sleep(3)
-    # After a rollout, 0.8.0 can report the last log lines of Weir's old pods as lost. That problem outlasts an upgrade.
+    # After a rollout, the last release can report the last log lines of Weir's old pods as lost. That problem outlasts an upgrade.
     expect_healthy(tolerated=['loss.file_removed'])
     assert all(pod['spec']['containers'][0]['image'].endswith(f':{tag}') for pod in list_pods())
     label_sets = collections.defaultdict(set)

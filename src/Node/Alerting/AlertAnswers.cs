@@ -3,9 +3,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting;
 
-/// <summary>The response of <c>/api/v1/alerts</c>. If the JSON omits a property, as that of an older node can, the
-/// property is null, false or 0. An omitted list is empty instead if it is not declared nullable, because missing and
-/// empty then mean the same.</summary>
+/// <summary>The response of <c>/api/v1/alerts</c>. If the JSON omits a property, the property is null, false or 0. An
+/// omitted list is empty instead if it is not declared nullable, because missing and empty then mean the
+/// same.</summary>
 /// <param name="Role"><c>standalone</c>, <c>writer</c> or <c>host</c>.</param>
 /// <param name="Evaluator">The name of the node that evaluates; "" while there is none.</param>
 /// <param name="History">Resolved alerts and new errors, the newest first.</param>
@@ -24,9 +24,6 @@ internal sealed record AlertsAnswer(
     /// <summary>The <c>new</c> rules that are in their first hour, in which they only learn the existing
     /// errors.</summary>
     public IReadOnlyList<LearningRule> Learning { get; init => field = value ?? []; } = [];
-
-    /// <summary>The nodes whose errors the <c>new</c> rules do not see.</summary>
-    public IReadOnlyList<string> NodesWithoutErrors { get; init => field = value ?? []; } = [];
 
     /// <summary>The number of new kinds of errors that were not announced, because their service has reached its hourly
     /// limit. The service's next summary message counts them.</summary>
@@ -56,8 +53,8 @@ internal sealed record AlertsAnswer(
     /// <summary>Findings about workloads are requested, but no node watches them.</summary>
     public bool LacksWorkloadWatcher { get; init; }
 
-    /// <summary>systemd units are checked, but their findings are not sent. This happens if the alert state is from a
-    /// release before 0.9.0, until the operator turns on <c>units</c>.</summary>
+    /// <summary>systemd units are checked, but their findings are not sent. This happens if the alert state lacks
+    /// <c>sends_unit_findings</c>, until the operator turns on <c>units</c>.</summary>
     public bool WithholdsUnitFindings { get; init; }
 
     /// <summary>The notes from <see cref="FindingNotes"/>, which explain how findings are sent.</summary>
@@ -90,8 +87,7 @@ internal sealed record AlertView(
     public bool IsOfWorkload =>
         Check is not null && FindingKind.IsOfWorkload(FindingKind.Find(Check, isCritical: false)?.Check);
 
-    /// <summary>Whether a receiver accepts the alert. Null in the history, on a host, and from a node of
-    /// 0.11.0.</summary>
+    /// <summary>Whether a receiver accepts the alert. Null in the history and on a host.</summary>
     public bool? HasReceiver { get; init; }
 
     public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Annotations.GetValueOrDefault("remedy"));

@@ -72,7 +72,6 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             Learning = tenants is not null ? []
                 : [.. shown.Learning.Select(rule => new LearningRule(rule.Name, ToTime(rule.Until)))],
             WithheldErrors = tenants is not null ? 0 : shown.WithheldKinds,
-            NodesWithoutErrors = tenants is not null ? [] : shown.NodesWithoutKinds,
             UnroutedRules = tenants is not null ? 0
                 : settings.Rules.Count(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule))),
             UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],

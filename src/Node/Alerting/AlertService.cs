@@ -6,6 +6,7 @@ using Weir.Node.HostChecks;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Compatibility;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
@@ -219,15 +220,15 @@ internal sealed class AlertService : IAsyncDisposable
         var isCounting = Context.Delivery.Taps.Counting.IsActive;
         if (isCounting && _listComponents is { } list)
             _reporter.NoteSources([.. list().Where(IsBehind).Select(source => source.Id)]);
-        return new()
+        var state = new AlertingState
         {
             Evaluator = _reporter.Evaluator,
             HostReport = Hosts.Report,
             IsCounting = isCounting,
             IsEvaluating = State.IsEvaluating,
-            Relays = Context.IsWriter,
             SettingsDigest = Context.IsWriter ? Settings.Digest : "",
         };
+        return PreviousRelease.AddFlags(state, Context.IsWriter);
     }
 
     private bool IsBehind(ComponentState component) =>

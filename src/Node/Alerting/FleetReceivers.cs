@@ -37,14 +37,6 @@ internal sealed class FleetReceivers
         if (_state.IsEvaluating || evaluator is null) return await TestHereAsync(cancel);
 
         var name = evaluator.State.Name;
-        if (!evaluator.State.Alerting.Relays)
-        {
-            var own = await TestHereAsync(cancel);
-            foreach (var result in own)
-                result.Note = $"real alerts leave from {name}, which runs an older release: repeat the test there";
-            return own;
-        }
-
         var tested = await Relay.TestAsync(evaluator.Id, cancel);
         if (tested is null) return [new() { Error = $"the writer {name}, which sends the alerts, did not respond" }];
         var settings = _state.Settings;
@@ -104,7 +96,7 @@ internal sealed class FleetReceivers
         _node.Cluster.SendAsync(writer, new NodeMessage { AlertRelay = message.ToByteString() });
 
     private List<RelayWriter> ListRelays() => ListOtherWriters()
-        .FindAll(writer => writer.State.Alerting?.Relays == true)
+        .FindAll(writer => writer.State.Alerting is not null)
         .ConvertAll(writer => new RelayWriter(writer.Id, writer.State.Name));
 
     private List<Member> ListOtherWriters()

@@ -96,7 +96,7 @@ internal sealed class HostCoverage
         if (member.Absence?.IsUnexpected == false) return null;
         if (!member.IsLive) return new UncheckedPart(member.State.Name, "", "the node is unreachable");
         return member.State.Alerting?.HostReport.IsEmpty == false ? null
-            : new UncheckedPart(member.State.Name, "", "the node is starting, or runs a release before 0.5.0");
+            : new UncheckedPart(member.State.Name, "", "the node is starting");
     }
 
     private List<CheckedNode> ListNodes()

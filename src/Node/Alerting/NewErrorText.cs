@@ -24,11 +24,6 @@ internal static class NewErrorText
         }
 
         foreach (var rule in answer.Learning) PrintLearning(rule.Name, rule.Until, screen);
-        var older = answer.NodesWithoutErrors;
-        if (older.Count == 0) return;
-        screen.WriteWrapped(
-            Readable.Line($"New errors are not announced for {Amount.Of(older.Count, "node")} with an older release: "
-                + $"{Join(older)}."), Tone.Warning);
     }
 
     public static void PrintLearning(RuleView rule, Screen screen)

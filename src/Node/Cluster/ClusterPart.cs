@@ -9,6 +9,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Compatibility;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -93,8 +94,8 @@ internal sealed class ClusterPart
             var state = description.Describe();
             SpoolReport.AddTo(state.Spool, spool, events, delivery.Shortfalls, time.GetUtcNow());
             ties.Amend?.Invoke(state);
-            (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
-            state.ListsServices = Service.Extensions.ContainsKey(Protocol.Cluster.Request.WhatOneofCase.ListServices);
+            PreviousRelease.AddFlags(state);
+            state.Managed = DescribeManaged?.Invoke();
             state.UncleanRestarts = Exits?.Count ?? 0;
             state.HasStore = searches?.HasStore ?? false;
             return state;

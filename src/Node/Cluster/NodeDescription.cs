@@ -40,9 +40,6 @@ internal sealed class NodeDescription(
             Address = address(),
             ShardCount = shardCount,
             Traffic = traffic.Read(),
-            AppliesPolicies = true,
-            MovesTenants = true,
-            DiscardsStreams = true,
             IsPromtail = IsPromtail(),
             Spool = new SpoolState
             {
@@ -119,7 +116,6 @@ internal sealed class NodeDescription(
         var texts = isUnhealthy ? state.Unhealthy : state.Degraded;
         if (texts.Count >= MembershipLimits.UnhealthyMax) return;
         texts.Add(Cut($"{component}: {fault.Message}"));
-        (isUnhealthy ? state.UnhealthySinceMs : state.DegradedSinceMs).Add(fault.Since?.ToUnixTimeMilliseconds() ?? 0);
     }
 
     /// <returns>All lanes, including the omitted ones.</returns>

@@ -12,6 +12,7 @@ using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Compatibility;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
@@ -81,15 +82,14 @@ internal sealed class WriterFleet : IFleet
             new ClusterSettings(member.Id, _address, _database, _keys, Refusals),
             _slots, _decisions, _journal, _side.Calls, () => member.Addresses, events, time);
         _known = new KnownWriters(
-            new KnownWriter
+            PreviousRelease.AddFlags(new KnownWriter
             {
-                Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true,
-                SupportsRevisions = true, SupportsRolloutControls = true, IsExpected = true,
+                Id = member.Id, Name = _name, Address = _address.Advertised, IsExpected = true,
                 ActorAddress = $"{_address.Host}:{_address.ActorPort}",
-            },
+            }),
             _decisions);
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
-        _tokens = new TokenRegistry(_decisions, _known, time) { IsRotatedOut = it => _keys.Authority.IsRotatedOut(it) };
+        _tokens = new TokenRegistry(_decisions, time) { IsRotatedOut = it => _keys.Authority.IsRotatedOut(it) };
         _refusedJoins = new RefusedJoins(_decisions, _tokens, time);
         _door = new WriterDoor(_keys, _decisions, _hosts.Rejected, _sync.Ready, Refusals, time);
         var actions = new ActionHistory(_known.Self, _decisions);
@@ -304,11 +304,8 @@ internal sealed class WriterFleet : IFleet
             ["cluster.refused_joins"] = joins.Refused,
             ["cluster.revoked_joins"] = joins.Revoked,
             ["cluster.decisions"] = _sync.Trouble,
-            ["cluster.tokens"] = _member.Stored.RevokedUnnamed.Count > 0 ? _tokens.FindOlderWriter() : null,
             ["cluster.database"] = _journal.Trouble,
             ["cluster.endpoints"] = directories.Disagreement,
-            ["cluster.older_hosts"] =
-                directories.HasHostPolicies ? OlderMembers.FindWithoutPolicies(_members?.All ?? []) : null,
         };
         foreach (var note in TokenExpiry.FindNotes(_tokens, _time.GetUtcNow()))
             faults[$"cluster.token.{note.Subject}"] = note;

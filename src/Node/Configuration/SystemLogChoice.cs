@@ -42,8 +42,8 @@ internal static class SystemLogChoice
         return path;
     }
 
-    /// <summary>Writes the mark for a node whose last run collected the system log under 0.11.0 or earlier, which wrote
-    /// none. An upgrade and a new destination can then come with the same restart.</summary>
+    /// <summary>Writes the mark for a node whose last run collected the system log without writing one. An upgrade and
+    /// a new destination can then come with the same restart.</summary>
     /// <remarks>Call it before the configuration is loaded. Do not call it for a host that joined before this run: its
     /// positions look the same, although it stopped collecting when it joined.</remarks>
     /// <param name="listPositions">Lists the stored positions of a component.</param>

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Weir.Node.Platform.Http.Clients;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -62,7 +61,7 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
             };
             if (request.Options.TryGetValue(Transport.ClientCertificate, out var certificate))
                 answer = answer with { ClientCertificate = certificate };
-            if (answer.Status == 404) answer = answer with { Failure = ExplainNotFound(response, answer) };
+            if (answer.Status == 404) answer = answer with { Failure = ExplainNotFound(response) };
             if (answer.Status == 403 && request.Options.TryGetValue(Transport.ForwardingProxy, out var forwarder))
                 answer = answer with { Failure = EndpointFaults.ForbiddenViaProxy, Proxy = forwarder };
             return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
@@ -134,10 +133,9 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
     public static string TextOf(ReadOnlySpan<byte> answer) =>
         Encoding.UTF8.GetString(answer.Length > PushAnswer.DetailMax ? answer[..PushAnswer.DetailMax] : answer);
 
-    private static FaultKind? ExplainNotFound(HttpResponseMessage response, in PushAnswer answer)
+    private static FaultKind? ExplainNotFound(HttpResponseMessage response)
     {
-        if (!response.Headers.TryGetValues(PushAnswer.FaultHeader, out var codes))
-            return OlderResponses.FindPushFailure(answer.Status, answer.Detail);
+        if (!response.Headers.TryGetValues(PushAnswer.FaultHeader, out var codes)) return null;
         return codes.Contains(EndpointFaults.StoreDisabled.Code) ? EndpointFaults.StoreDisabled : null;
     }
 

@@ -63,8 +63,8 @@ internal sealed class JoinEdits(
             foreach (var warning in RoleWarnings.ListOnHost(options, routes))
             {
                 var fault = warning.FitTo(plan.Id, isPromtail: read.PositionsFile is not null);
-                // Without the writers' endpoints, it is unknown which tenant they use. A writer that is still starting,
-                // or older than 0.12.0, does not report them.
+                // Without the writers' endpoints, it is unknown which tenant they use. A writer that is still starting
+                // does not report them.
                 var isUncertain = routes.Count == 0 && fault.Kind == DestinationFaults.TenantIgnored;
                 var advice = isUncertain
                     ? $"the writers may use another tenant than \"{fault.Subject}\"; {fault.Remedy}"

@@ -137,7 +137,6 @@ internal sealed class NodeService(
         {
             TopologySinceMs = delivery.History.TopologySinceMs,
             HasEarlierLines = delivery.History.HasEarlierLines,
-            CoversLateLines = true,
             Streams = streams,
             DeadLetters = letters,
         });

@@ -121,7 +121,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         new("queue", queue), new("difference", difference));
 
     public void QueueMoved(string from, string to, long messages) => log.Write(LogSeverity.Info, Part,
-        "moved the messages from an older version's queue; delete that queue when all nodes are upgraded",
+        "moved the messages from a queue without a version; delete that queue when all nodes are upgraded",
         new("queue", from), new("to", to), new("messages", messages));
 
     /// <summary>Counts a message that reached the delivery limit. It is logged at most once every five minutes for each

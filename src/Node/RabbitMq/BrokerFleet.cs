@@ -1,13 +1,13 @@
 using Weir.Node.Cluster;
 using Weir.Node.Platform;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Node.RabbitMq;
 

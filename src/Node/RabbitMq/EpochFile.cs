@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Weir.Node.Platform.Linux;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Node.RabbitMq;
 

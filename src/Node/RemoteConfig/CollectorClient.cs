@@ -23,10 +23,6 @@ internal sealed class CollectorException(FaultKind kind, string server, string e
 /// POST.</summary>
 internal sealed class CollectorClient(TimeProvider time) : IDisposable
 {
-    /// <summary>The response header with which <c>weir serve-config</c> announces that it looks up a host's file by
-    /// both its full and its short name.</summary>
-    public const string HostNamesHeader = "X-Weir-Host-Names";
-
     private const string MediaType = "application/proto";
 
     // The length at which a server's error message is cut, so that operators do not get a whole error page.
@@ -35,15 +31,6 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
     private readonly KeptHttpClient _client = new(time);
-
-    /// <summary>The last response had <see cref="HostNamesHeader"/>.</summary>
-    public bool ServerTriesShortName { get; private set; }
-
-    /// <summary>Reads a route of the server that is not part of the protocol.</summary>
-    /// <exception cref="CollectorException">The request failed. The message contains no credentials.</exception>
-    public Task<(HttpStatusCode Status, byte[] Body)> GetAsync(
-        RemotecfgOptions options, string route, CancellationToken cancel) =>
-        SendAsync(options, route, message: null, (answer, bytes) => (answer.StatusCode, bytes), cancel);
 
     /// <exception cref="CollectorException">The registration failed or was rejected. The message contains no
     /// credentials.</exception>
@@ -78,7 +65,6 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
 
         byte[] Read(HttpResponseMessage answer, byte[] bytes)
         {
-            ServerTriesShortName = answer.Headers.Contains(HostNamesHeader);
             if (answer.StatusCode == HttpStatusCode.OK && answer.Content.Headers.ContentType?.MediaType == MediaType)
                 return bytes;
             var (reason, hasNoFile) = ReadError(answer, bytes);
@@ -88,9 +74,8 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         }
     }
 
-    /// <param name="message">Null for a GET.</param>
     private async Task<T> SendAsync<T>(
-        RemotecfgOptions options, string route, byte[]? message, Func<HttpResponseMessage, byte[], T> read,
+        RemotecfgOptions options, string route, byte[] message, Func<HttpResponseMessage, byte[], T> read,
         CancellationToken cancel)
     {
         var (url, shown) = (HttpAddress.Parse(options.Url), Shown(options));
@@ -98,13 +83,11 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         try
         {
-            var method = message is null ? HttpMethod.Get : HttpMethod.Post;
-            using var request = new HttpRequestMessage(method, GetBaseUrl(options) + route)
+            using var request = new HttpRequestMessage(HttpMethod.Post, GetBaseUrl(options) + route)
             {
                 Version = HttpClients.VersionOf(options.Client),
                 VersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
-                Content = message is null ? null
-                    : new ByteArrayContent(message) { Headers = { ContentType = new(MediaType) } },
+                Content = new ByteArrayContent(message) { Headers = { ContentType = new(MediaType) } },
                 Headers = { { "Connect-Protocol-Version", "1" } },
             };
             using var answer = await _client.Of(UserInfo.Into(options.Client, url))

@@ -43,7 +43,6 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 
     // Only the polling loop uses the following fields.
     private (string Server, string Id) _asked;
-    private OlderServer _olderServer;
     private string? _inForce;
     private string _hash = "";
     private ConfigurationOutcome _outcome;
@@ -57,7 +56,6 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         _node = node;
         _client = new CollectorClient(host.Time);
-        _olderServer = new OlderServer(_client);
         _wake = new WakeSignal(host.Time);
         _metrics = new RemotecfgMetrics(host.Events.Metrics, host.Time);
     }
@@ -119,7 +117,6 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         {
             (_asked, _isRegistered) = ((server, id), false);
             (_hash, _outcome, _error, _refused) = ("", default, "", null);
-            _olderServer = new OlderServer(_client);
             if (_inForce is null) await RestoreAsync(copy, cancel);
         }
 
@@ -160,14 +157,12 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         if (!_isRegistered)
         {
             var name = options.Name.Length > 0 ? options.Name : hostName;
-            _olderServer.CheckAgain();
             await _client.RegisterAsync(options, new CollectorRegistration(id, name, attributes), cancel);
             _isRegistered = true;
         }
 
-        var sent = await _olderServer.AdaptAsync(options, id, attributes, cancel);
         var answer = await _client.AskAsync(
-            options, new CollectorRequest(id, _hash, sent)
+            options, new CollectorRequest(id, _hash, attributes)
             {
                 Outcome = _outcome, Error = _error, Trouble = await _node.ReadTroubleAsync(cancel),
             },

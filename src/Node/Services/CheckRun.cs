@@ -75,8 +75,8 @@ internal static class CheckRun
             return "Cannot tell: there is no container or workload to check, and a unit counts only if you name it.";
         if (check.Judged == 0)
         {
-            return "Cannot tell: there is no container, unit or workload to check, the token is limited to tenants, "
-                + "or the node runs an older release.";
+            return "Cannot tell: there is no container, unit or workload to check, or the token is limited to "
+                + "tenants.";
         }
 
         var isStarting = check.Doubts.Exists(doubt => doubt.Container.Judge().Check == CheckResult.Pending);
@@ -132,8 +132,7 @@ internal static class CheckRun
             ServiceCondition.Unknown =>
                 $"has exited with code {container.ExitCode}, and Weir has not seen why: start it, or remove it",
             ServiceCondition.Failed => $"has failed: {container.Cause}",
-            _ when string.IsNullOrEmpty(container.Condition) =>
-                "cannot be checked, because that node runs a release before 0.8.0",
+            _ when string.IsNullOrEmpty(container.Condition) => "cannot be checked, because its node reports no state",
             _ => $"is {container.Condition}{cause}",
         };
         return $"{objection.Service.GetId()}: {container.Name} on {container.Host} {text}";

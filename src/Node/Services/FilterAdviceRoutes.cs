@@ -50,7 +50,7 @@ internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider tim
 
         public async Task<IReadOnlyList<KnownService>> ListServicesAsync()
         {
-            var wanted = new ListServices { OnlyNames = true, KnowsPlatforms = true };
+            var wanted = new ListServices { OnlyNames = true };
             if (isLimited || asked["tenant"].Length > 0) wanted.Tenants.Add(asked["tenant"]);
             var list = await TryAwaitAsync(new FleetServices(cluster, wanted, time, isLimited).ListAsync([], cancel));
             var rows = list?.Services ?? [];

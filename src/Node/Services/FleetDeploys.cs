@@ -33,7 +33,7 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
         Participation cluster, long from, TimeProvider time, CancellationToken cancel)
     {
         var roster = Roster.Read(cluster.Members);
-        var nodes = roster.Running.Where(node => node.State.ListsServices)
+        var nodes = roster.Running
             .Where(node => (CheckedNode.Read(node)?.Report.LastDeployAt ?? long.MaxValue) > from).ToList();
         var found = new ConcurrentQueue<(string, Deploy)>();
         using var timeUp = new CancellationTokenSource(ServiceLimits.GetFleetTimeMax(nodes.Count), time);

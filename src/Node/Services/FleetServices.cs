@@ -1,17 +1,15 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
 using Google.Protobuf;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
-using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Node.Services;
 
@@ -23,10 +21,8 @@ internal sealed class FleetServices(
     private readonly Roster _roster = Roster.Read(cluster.Members, wanted.Tenants, isLimited);
     private readonly ConcurrentQueue<NodeServices> _answers = new();
     private readonly ConcurrentQueue<string> _missing = new();
-    private int _countingNodes;
 
-    /// <summary>Whether the list is for <c>--check</c>. All rows then include their containers, and a node that cannot
-    /// list containers counts as missing.</summary>
+    /// <summary>Whether the list is for <c>--check</c>. All rows then include their containers.</summary>
     public bool IsCheck { get; init; }
 
     public TroubleSilences? Silences { get; init; }
@@ -89,12 +85,11 @@ internal sealed class FleetServices(
             .Select(absence => absence.Name).Distinct().Order(StringComparer.Ordinal).ToList();
         if (stopped.Count > 0)
             yield return $"The services of stopped nodes are not listed: {PathGroups.Abbreviate(stopped)}.";
-        if (_countingNodes > 0) yield return OlderReports.DescribeCountingNodes(_countingNodes);
 
         // Consider only services that logged in the last day. A store does not list the others, so the advice to enable
         // it would not help them.
         var recent = rows.Where(row => (row.LastLineAgeSeconds ?? 0) < ServiceLimits.ListedFor.TotalSeconds);
-        var metered = recent.Where(row => _countingNodes > 0 ? row.BytesPerDay is not null : row.LinesPerMinute >= 0);
+        var metered = recent.Where(row => row.LinesPerMinute >= 0);
         if (!wanted.OnlyNames && metered.Any(row => row.Errors is null))
         {
             yield return "Counting errors needs a level label or stored lines: start Weir with "
@@ -108,11 +103,7 @@ internal sealed class FleetServices(
         try
         {
             late.ThrowIfCancellationRequested();
-            var now = time.GetUtcNow();
-            var since = StreamCount.HourOf(UnixNanoseconds.Of(now - ServiceLimits.TrendPeriod));
-            var request = node.State.ListsServices
-                ? new Request { ListServices = wanted }
-                : new Request { CountStreams = new CountStreams { Selector = "{}", Since = since } };
+            var request = new Request { ListServices = PreviousRelease.AddFlags(wanted) };
             var answer = await cluster.Requests.AskAsync(node.Id, request, late);
             if (answer.IsError)
             {
@@ -120,11 +111,7 @@ internal sealed class FleetServices(
                 return;
             }
 
-            var report = node.State.ListsServices ? ServiceReport.Parser.ParseFrom(answer.Json.Span)
-                : OlderReports.ReadCounts(NodeAnswers.Read<StreamCounts>(answer), since, node, wanted, now);
-            if (!node.State.ListsServices) Interlocked.Increment(ref _countingNodes);
-            else if (OlderReports.MayHaveMissed(report, wanted)) report = await AskForAllAsync(node, late);
-            if (IsCheck && !node.State.ListsServices) report.Gaps.Add("runs a release that lists no containers");
+            var report = ServiceReport.Parser.ParseFrom(answer.Json.Span);
             _answers.Enqueue(new NodeServices(name, report));
             foreach (var gap in report.Gaps) _missing.Enqueue($"node {name} {gap}");
         }
@@ -132,17 +119,9 @@ internal sealed class FleetServices(
         {
             _missing.Enqueue($"node {name} did not answer in time");
         }
-        catch (Exception malformed) when (malformed is InvalidProtocolBufferException or JsonException)
+        catch (InvalidProtocolBufferException)
         {
             _missing.Enqueue($"node {name} returned an invalid response");
         }
-    }
-
-    private async Task<ServiceReport> AskForAllAsync(Member node, CancellationToken late)
-    {
-        var request = new Request { ListServices = new ListServices(wanted) { Name = "" } };
-        var answer = await cluster.Requests.AskAsync(node.Id, request, late);
-        return answer.IsError ? new ServiceReport { Gaps = { $"did not answer: {answer.Error}" } }
-            : ServiceReport.Parser.ParseFrom(answer.Json.Span);
     }
 }

@@ -31,11 +31,7 @@ internal sealed class GoneServices(List<NodeServices> nodes)
     {
         var reports = nodes.ConvertAll(node => node.Report);
         if (reports.Exists(report => report.UncheckedPlatforms.Contains(PlatformKind.Kubernetes))) return [];
-        // A node of release 0.11.0 does not report which namespaces it watches, so add the namespaces of the reported
-        // workloads.
-        var workloads = reports.SelectMany(report => report.Services).SelectMany(part => part.Containers)
-            .Where(WorkloadParts.IsWorkload).Select(workload => workload.Project);
-        return [.. reports.SelectMany(report => report.WatchedNamespaces), .. workloads];
+        return [.. reports.SelectMany(report => report.WatchedNamespaces)];
     }
 
     private static bool IsQuiet(ServiceRow row)

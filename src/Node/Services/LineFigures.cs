@@ -15,8 +15,8 @@ internal static class LineFigures
         var meters = parts.FindAll(part => part.HasMeteredMs);
         var meteredMs = meters.Min(part => (long?)part.MeteredMs);
         var hasSeenLines = row.LastLineAgeSeconds is not null;
-        // Check whether the meters have run for less than a day. A node of release 0.11.0 does not report its uptime,
-        // so assume this if it has seen no line of the service.
+        // Check whether the meters have run for less than a day. If no part has a meter, assume this unless a line of
+        // the service was seen.
         var lacksDay = meteredMs is null ? !hasSeenLines : meteredMs < ServiceLimits.ListedFor.TotalMilliseconds;
         if (!lacksDay) return row;
         row = row with

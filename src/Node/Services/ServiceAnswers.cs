@@ -11,7 +11,7 @@ namespace Weir.Node.Services;
 internal sealed record ServiceList(
     IReadOnlyList<ServiceRow> Services, int More, IReadOnlyList<string> Missing, IReadOnlyList<string> Notes)
 {
-    /// <summary>The platforms that the list covers. Null from an older node.</summary>
+    /// <summary>The platforms that the list covers.</summary>
     public IReadOnlyList<PlatformRow>? Platforms { get; init; }
 }
 
@@ -27,8 +27,7 @@ internal sealed record PlatformRow(string Name, int CheckedCount, IReadOnlyList<
 /// <summary>A service on all hosts, or on one. A figure that is null is unknown.</summary>
 internal sealed record ServiceRow(string Name)
 {
-    /// <summary>The Compose project or namespace, or empty if there is none. Null if the response comes from an older
-    /// release that lacks this field. The same can apply to the other nullable fields.</summary>
+    /// <summary>The Compose project or namespace, or empty if there is none.</summary>
     public string? Project { get; init; }
 
     /// <summary>The service's name, or PROJECT/NAME if another project has a service of that name.</summary>

@@ -10,6 +10,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Compatibility;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Services;
@@ -46,7 +47,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         }
 
         if (!_hasEarlierStreams) await AddEarlierStreamsAsync(cancel);
-        var report = new ServiceReport { HasProjects = true };
+        var report = new ServiceReport();
+        PreviousRelease.AddFlags(report);
         var destinations = delivery.Destinations.ToDictionary(known => known.Id, known => known.Settings);
         var stored = _scans.ListStored().FindAll(service => IsWanted(wanted, service.Tenant));
         List<ServiceOrigin> origins = [.. stored.Select(service => service.Origin), .. _meter.ListOrigins(IsOfTenant)];
@@ -137,8 +139,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     {
         if (wanted.Tenants.Count > 0) return [];
         var all = ListPlatforms();
-        var platforms = all.Where(platform => !PlatformList.IsUnused(platform, all))
-            .Where(platform => wanted.KnowsPlatforms || platform.Kind == PlatformKind.Containers).ToList();
+        var platforms = all.Where(platform => !PlatformList.IsUnused(platform, all)).ToList();
         var lists = await Task.WhenAll(platforms.Select(ListAsync));
         var kinds = platforms.ConvertAll(platform => platform.Kind);
         report.UncheckedPlatforms.Add(kinds.Where((_, i) => lists[i] is null).Distinct());
@@ -169,7 +170,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     {
         var instances = all.Where(instance => instance.Platform != PlatformKind.Kubernetes && IsListed(instance))
             .DistinctBy(instance => (instance.Platform, instance.Name)).ToList();
-        instances.ForEach(OlderReports.AddOlderFields);
+        foreach (var instance in instances) instance.ConditionWord = ServiceJudge.Judge(instance.Condition).Word;
         return instances;
 
         bool IsListed(InstancePart instance) => !instance.IsJudgedByName || index.HasLines(instance)

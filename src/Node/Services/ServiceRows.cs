@@ -7,11 +7,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Services;
 
-/// <summary>The answer of one node. The constructor upgrades the report to the current form, in place.</summary>
-internal sealed record NodeServices(string Host, ServiceReport Report)
-{
-    public ServiceReport Report { get; } = OlderReports.Upgrade(Report, Host);
-}
+/// <summary>The answer of one node.</summary>
+internal sealed record NodeServices(string Host, ServiceReport Report);
 
 /// <summary>Merges the reports of nodes and the findings into one row for each service. It is pure.</summary>
 internal static class ServiceRows
@@ -144,10 +141,8 @@ internal static class ServiceRows
         if (label is not null) return [FilterTerms.Create(label, row.Project ?? "")];
         var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
         if (labels.Count == 1) return [FilterTerms.Create("container", labels[0])];
-        // This row has no project, so exclude the services named PROJECT/NAME with a regular expression. The shorter
-        // term service=/NAME is avoided because older nodes do not understand it. On those nodes, the regular
-        // expression merely excludes nothing.
-        var hasOnlyLines = row.ContainerNames.Count == 0 && shares.TrueForAll(share => share.Node.Report.HasProjects);
+        // This row has no project, so exclude the services named PROJECT/NAME with a regular expression.
+        var hasOnlyLines = row.ContainerNames.Count == 0;
         if (hasOnlyLines && row.Project == "") return [$"service!~{LogFilter.Quote($".+/{Regex.Escape(row.Name)}")}"];
         var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);
         if (hasUnlabelledLines || row.ContainerNames.Count == 0) return [];
@@ -272,7 +267,7 @@ internal static class ServiceRows
         container.ExitCode, container.ExitReason, ToSeconds(container.HasExitAgeMs, container.ExitAgeMs),
         container.HasCpuNs ? container.CpuNs / 1e9 : null, container.HasMemoryBytes ? container.MemoryBytes : null)
     {
-        Condition = container.ConditionWord, Platform = PlatformRow.GetName(container.Platform),
+        Condition = ServiceJudge.GetWord(container), Platform = PlatformRow.GetName(container.Platform),
         IsOptional = container.IsOptional || (container.IsJudgedByName && !isNamed),
         StartError = container.Condition == ServiceCondition.FailedToStart ? container.Cause : "",
         Cause = container.Cause, Remedy = container.Remedy, IsJudgedByName = container.IsJudgedByName,

@@ -32,7 +32,7 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
             var query = context.Request.Query;
             var wanted = new ListServices
             {
-                Name = $"{query["name"]}", OnlyNames = query["brief"] == "true", KnowsPlatforms = true,
+                Name = $"{query["name"]}", OnlyNames = query["brief"] == "true",
             };
             var tenant = $"{query["tenant"]}";
             if (context.Features.Get<TenantScope>() is { } scope) wanted.Tenants.Add(scope.Tenants);

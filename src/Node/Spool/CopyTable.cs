@@ -18,7 +18,7 @@ internal enum CopyState
 
 /// <summary>Records which endpoints have accepted a fragment or do not list its tenant, so that a backlog can move to
 /// another endpoint without gaps or duplicates. Rows are deleted with their fragment.</summary>
-/// <remarks>The table is not part of the versioned schema, so an older release can still open the spool.</remarks>
+/// <remarks>The table is not part of the versioned schema, and is created when it is missing.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class CopyTable
 {

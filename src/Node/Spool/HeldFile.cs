@@ -34,7 +34,7 @@ internal sealed class HeldFile : IDisposable
 
     /// <summary>Reads the stored lines, and erases all other content of the file.</summary>
     /// <remarks>Creates the index's table <c>held</c>, which has the offsets of the lines in the file, if it is
-    /// missing. That table is not part of the versioned schema, so an older release can still open the spool.</remarks>
+    /// missing. That table is not part of the versioned schema.</remarks>
     /// <exception cref="IOException">The disk failed.</exception>
     public HeldFile(string directory, SqliteDatabase database, SpoolEvents events)
     {

@@ -15,8 +15,7 @@ internal sealed record LateHour(int Hour, int Stream, string Destination = "", s
 /// <summary>Records when lines were read or delivered long after their timestamps. An audit needs this to cover all
 /// lines delivered in a period, and to know which lines Loki cannot return yet. It is written in the index's
 /// transactions.</summary>
-/// <remarks>Lines with recent timestamps cause no write. The table is not part of the versioned schema, so an older
-/// release can still open the spool.</remarks>
+/// <remarks>Lines with recent timestamps cause no write. The table is not part of the versioned schema.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class LateHourTable(SqliteDatabase database)
 {

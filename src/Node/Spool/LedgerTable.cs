@@ -60,7 +60,7 @@ internal sealed class LedgerTable
     public LossTable RecentLosses { get; }
 
     /// <summary>Lines that this node has pushed without proof that they were stored. They have their own table, because
-    /// older releases would report them as losses.</summary>
+    /// they are no losses.</summary>
     public LossTable RecentUnverified { get; }
 
     /// <summary>Starts the ledger's part of a transaction.</summary>
@@ -172,8 +172,7 @@ internal sealed class LedgerTable
         var outcome = Carrier.Of(lane)?.Outcome ?? LedgerOutcome.Delivered;
         Add(account, lane.Destination, lane.Tenant, done.Outcome ?? outcome, entries - done.Refused,
             lineBytes - done.RefusedBytes);
-        // Store the number of unverified lines in the bytes column, and 0 in the lines column. Older releases do not
-        // know this outcome and would count it as dropped, but they skip rows with 0 lines.
+        // The format has the number of unverified lines in the bytes column, and 0 in the lines column.
         if (done.Unverified > 0)
             Add(account, lane.Destination, lane.Tenant, LedgerOutcome.Unverified, lines: 0, bytes: done.Unverified);
     }

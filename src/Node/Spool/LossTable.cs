@@ -6,8 +6,8 @@ namespace Weir.Node.Spool;
 
 /// <summary>Records when data was lost, in the transaction that loses it. The ledger does not have this time, because
 /// it counts a line in the hour in which it was read.</summary>
-/// <remarks>The table is created at the first loss and is not part of the versioned schema, so an older release can
-/// still open the spool. Only <see cref="List"/> is thread-safe.</remarks>
+/// <remarks>The table is created at the first loss and is not part of the versioned schema. Only <see cref="List"/> is
+/// thread-safe.</remarks>
 internal sealed class LossTable
 {
     /// <summary>The most pairs of component and reason that the table holds. The most recent pairs are kept.</summary>

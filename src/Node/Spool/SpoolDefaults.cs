@@ -2,13 +2,13 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Spool;
 
-/// <summary>Writes and reads marker files that show which release created a spool. A spool from an earlier release
-/// keeps that release's label defaults, so that an upgrade changes no stream or series.</summary>
+/// <summary>Writes and reads the marker files for a spool's label defaults. A spool without a marker keeps the labels
+/// that it has always sent, so that an upgrade changes no stream or series.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class SpoolDefaults
 {
-    private const string FileName = "defaults"; // since 0.9.0
-    private const string HostNameFileName = "full-host-name"; // since 0.11.0
+    private const string FileName = "defaults";
+    private const string HostNameFileName = "full-host-name";
     private const string Version = "1\n";
 
     // Files that show that a spool has been used. The index alone is not enough, because it can be lost and rebuilt.
@@ -22,11 +22,12 @@ internal static class SpoolDefaults
         WholeFile.Replace(Path.Combine(spoolPath, FileName), Version, WholeFile.Private);
     }
 
-    /// <summary>Whether the spool was created before 0.9.0.</summary>
+    /// <summary>Whether the spool lacks the marker for the labels of <c>stage.geoip</c>.</summary>
     public static bool IsUpgraded(string spoolPath) =>
         HasFile(spoolPath, SpoolSchema.FileName) && !HasFile(spoolPath, FileName);
 
-    /// <summary>Whether the spool was created before 0.11.0. Opening the spool does not change the result.</summary>
+    /// <summary>Whether the spool lacks the marker for full host names. Opening the spool does not change the
+    /// result.</summary>
     public static bool KeepsShortHostName(string spoolPath) =>
         !HasFile(spoolPath, HostNameFileName) && Array.Exists(SignsOfUse, name => HasFile(spoolPath, name));
 

@@ -52,7 +52,7 @@ internal sealed class StoppedSpool : IDisposable
 
     public long DeadLetters => _database.Number("SELECT count(*) FROM dead_letters");
 
-    /// <summary>Entries that stages hold. Spools of earlier releases have no table for them.</summary>
+    /// <summary>Entries that stages hold. A spool can lack their table.</summary>
     public long Held => _database.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'held'") == 0
         ? 0 : _database.Number("SELECT count(*) FROM held");
 

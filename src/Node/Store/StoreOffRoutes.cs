@@ -13,7 +13,6 @@ internal sealed class StoreOffRoutes : IAdminRoutes
         routes.Map("/loki/api/v1/{**rest}", context =>
         {
             context.Response.Headers[PushAnswer.FaultHeader] = EndpointFaults.StoreDisabled.Code;
-            // Senders of 0.8.0 and earlier look for the flag in this text.
             return AdminServer.TextAsync(
                 context, StatusCodes.Status404NotFound, "this Weir node runs without --store.enabled");
         });

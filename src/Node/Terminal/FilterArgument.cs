@@ -51,7 +51,7 @@ internal sealed class FilterArgument : Argument<string[]>
         command.Add(_ignoreCase);
     }
 
-    /// <returns>The filter's text. Without terms it is <c>{}</c>, which older nodes understand too.</returns>
+    /// <returns>The filter's text. Without terms it is <c>{}</c>.</returns>
     /// <exception cref="LogQlException">An option cannot be applied to the filter.</exception>
     public string TextOf(ParseResult parsed)
     {

@@ -1,4 +1,3 @@
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Terminal;
@@ -70,9 +69,8 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
         Caller.AddTo(new SuggestedCommand(command).With(arguments));
 
     /// <summary>Adds the caller's options to the commands in a remedy that a node has sent.</summary>
-    /// <param name="commands">Null from a node of 0.7.0 or earlier.</param>
     public string CompleteRemedy(string remedy, IReadOnlyList<string>? commands) =>
-        Caller.AddTo(remedy, commands ?? OlderRemedies.ListCommands(remedy));
+        Caller.AddTo(remedy, commands ?? []);
 
     /// <returns>How many rows of a run of similar ones to print. A pipe gets all of them.</returns>
     public int CountShown(int rows) => Width is null || rows <= RunMax ? rows : RunShown;

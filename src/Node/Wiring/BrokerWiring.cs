@@ -5,10 +5,10 @@ using Weir.Node.RabbitMq;
 using Weir.Node.Settings;
 using Weir.Node.Spool;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Node.Wiring;
 

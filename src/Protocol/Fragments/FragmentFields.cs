@@ -47,8 +47,7 @@ public sealed record FragmentFields
     public string Reader { get; init; } = "";
 
     /// <summary>A random id for the run of the node's process that sealed the fragment. It is needed because a node
-    /// that is restored from a copy of its spool reuses sequence numbers. 0 if an older version sealed the
-    /// fragment.</summary>
+    /// that is restored from a copy of its spool reuses sequence numbers. 0 if the fragment has none.</summary>
     public long Epoch { get; init; }
 
     /// <summary>Whether the RabbitMQ queue may already have a copy of the fragment, for example because an earlier

@@ -25,16 +25,11 @@ public static class WriteRequestWriter
     public static int SampleBytes(long timestamp, double value) =>
         FieldWriter.Bytes(SampleContentBytes(timestamp, value));
 
-    /// <summary>Bytes of the series' header alone: its tag, its length and its labels.</summary>
-    /// <param name="labelsLength">The length of <see cref="LabelSet.Series"/>.</param>
+    /// <summary>Writes the header that precedes the samples of a series.</summary>
+    /// <param name="destination">Has room for the tag, the length and the labels.</param>
+    /// <param name="labels">The encoded labels, as in <see cref="LabelSet.Series"/>.</param>
     /// <param name="samplesBytes">The sum of <see cref="SampleBytes"/>, plus the size of the series' histograms and
     /// exemplars.</param>
-    public static int SeriesHeaderBytes(int labelsLength, int samplesBytes) =>
-        FieldWriter.Bytes(labelsLength + samplesBytes) - samplesBytes;
-
-    /// <summary>Writes the header that precedes the samples of a series.</summary>
-    /// <param name="destination">At least <see cref="SeriesHeaderBytes"/>.</param>
-    /// <param name="labels">The encoded labels, as in <see cref="LabelSet.Series"/>.</param>
     /// <returns>Bytes written.</returns>
     public static int WriteSeriesHeader(Span<byte> destination, ReadOnlySpan<byte> labels, int samplesBytes)
     {

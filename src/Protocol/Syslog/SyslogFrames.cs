@@ -31,10 +31,6 @@ public enum FrameToken
 /// <param name="delimiter">The byte that ends every message, or null to detect the framing.</param>
 public sealed class SyslogFrames(int messageBytesMax, byte? delimiter = null)
 {
-    /// <summary>The maximum size of a message's framing. A buffer needs this much room in addition to the
-    /// message.</summary>
-    public const int OverheadMax = 16;
-
     private const int LengthDigitsMax = 9;
 
     private bool? _isCounted = delimiter is null ? null : false;

@@ -13,15 +13,6 @@ public static class FileSelection
 
     private const string Default = "default" + Extension;
 
-    /// <summary>Finds a node's file without shortening its host name, as servers up to Weir 0.11.0 do.</summary>
-    /// <param name="files">Names without folders.</param>
-    /// <param name="names">The node's names: its id and its host name.</param>
-    /// <returns>Null if no file matches the node.</returns>
-    public static string? Find(
-        IReadOnlyCollection<string> files, IReadOnlyCollection<string> names,
-        IReadOnlyDictionary<string, string> attributes) =>
-        FindOwn(files, names) ?? FindShared(files, attributes, attributes);
-
     /// <summary>Finds a managed host's file. A file that names the full host name, <c>web1.example.com.alloy</c>, wins
     /// over one that names only the part before the first dot, <c>web1.alloy</c>. The same order applies to files that
     /// select by <see cref="HostAttribute"/>.</summary>
@@ -32,7 +23,7 @@ public static class FileSelection
         ?? FindShared(files, attributes, ShortenHost(attributes));
 
     /// <summary>Cuts <see cref="HostAttribute"/> at its first dot.</summary>
-    internal static IReadOnlyDictionary<string, string> ShortenHost(IReadOnlyDictionary<string, string> attributes) =>
+    private static IReadOnlyDictionary<string, string> ShortenHost(IReadOnlyDictionary<string, string> attributes) =>
         attributes.TryGetValue(HostAttribute, out var host)
             ? new Dictionary<string, string>(attributes, StringComparer.Ordinal) { [HostAttribute] = Shorten(host) }
             : attributes;

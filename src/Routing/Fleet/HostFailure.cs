@@ -7,11 +7,10 @@ namespace Weir.Routing.Fleet;
 /// <summary>On a writer, reads why a managed host does not run a revision.</summary>
 internal static class HostFailure
 {
-    /// <returns>The fault that the host reports. It is unclassified if the host runs Weir 0.3.0.</returns>
     public static Fault Read(Member host)
     {
         var managed = host.State.Managed;
-        if (managed.Fault is null) return ComponentFaults.Unclassified.Create().With("cause", managed.Failure);
+        if (managed.Fault is null) return NodeFaults.UpgradeNeeded.Create();
         var fault = FaultMessages.Read(managed.Fault);
         if (fault.Kind != RolloutFaults.Undeliverable || fault["lane"].Length == 0) return fault;
         // Fill in the id of the lane, which the remedy names. The host cannot do that, because the id depends on the

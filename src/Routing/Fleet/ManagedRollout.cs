@@ -52,8 +52,8 @@ internal sealed class ManagedRollout(
     public RolloutRecord Advance(RolloutRecord record, IReadOnlyList<Member> members, DateTimeOffset now)
     {
         foreach (var id in record.Canaries) _admittedAt.TryAdd(id, now);
-        // Order the hosts by their suitability as canaries. Hosts with log lines come first, and then those newer than
-        // 0.3.0, which check a revision more thoroughly.
+        // Order the hosts by their suitability as canaries. Hosts with log lines come first, and then those that have
+        // reported whether they have any.
         var hosts = members.Where(host => Changes(host) || host.State.Managed?.Rollout == record.Id)
             .OrderByDescending(host =>
                 (RolloutWaves.HasLines(host), host.State.Managed.HasHadLines, RolloutWaves.GetLineRate(host) >= 1))

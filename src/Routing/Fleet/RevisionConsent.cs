@@ -53,10 +53,8 @@ internal sealed class RevisionConsent
 
     /// <summary>Whether the order comes from a <c>weir config apply</c> that began after the host declined the file. A
     /// rollback does not count.</summary>
-    /// <remarks>A writer running Weir 0.4.0 sends a rollback exactly as it sends an apply with <c>--trial 0s</c>. From
-    /// such a writer, neither counts as a new apply.</remarks>
     public static bool IsNewApply(RunRevision order, RevisionRefusal refusal) =>
-        order.Rollout > refusal.Rollout && (order.HasIsRollback ? !order.IsRollback : order.TrialMs > 0);
+        order.Rollout > refusal.Rollout && !order.IsRollback;
 
     /// <param name="running">The last rollout whose trial the host has passed.</param>
     /// <returns>How long the host may sample its own lines to decide whether to decline the order's file, in

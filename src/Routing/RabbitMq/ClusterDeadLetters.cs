@@ -4,9 +4,8 @@ using System.Security.Cryptography;
 using System.Text;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.RabbitMq;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>Lists, resends and discards the dead letters in the queues of a RabbitMQ cluster, for operators.
 /// Thread-safe.</summary>
@@ -30,8 +29,8 @@ public sealed class ClusterDeadLetters(
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
-    // How often to check for a dead-letter queue from Weir 0.1. The web UI polls every few seconds, and the broker logs
-    // each request for a queue that does not exist.
+    // How often to check for a dead-letter queue without a version in its name. The web UI polls every few seconds, and
+    // the broker logs each request for a queue that does not exist.
     private static readonly TimeSpan FindFormerEvery = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, long> _withoutFormer = new(StringComparer.Ordinal);

@@ -2,9 +2,8 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.RabbitMq;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>The route by which a node hands its fragments to RabbitMQ. Each fragment goes to the queue of one of its
 /// destination's shards.</summary>

@@ -1,4 +1,4 @@
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>One start of the node.</summary>
 /// <param name="FirstId">The lowest id of the fragments that are sealed after this start.</param>

@@ -1,6 +1,6 @@
 using Weir.Protocol.Fragments;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>Decides what to do with messages that the broker removed from their queue because they reached its delivery
 /// limit.</summary>

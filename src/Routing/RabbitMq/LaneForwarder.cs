@@ -1,6 +1,5 @@
 using System.Text;
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;

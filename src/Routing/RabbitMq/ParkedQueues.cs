@@ -1,4 +1,3 @@
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;

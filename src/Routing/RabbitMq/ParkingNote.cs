@@ -11,15 +11,13 @@ internal readonly record struct LaneName(string Endpoint, string Tenant);
 /// <see cref="LaneParking"/>), so that the shard's next owner finds the lane's backlog. It exists as long as the parked
 /// queue.</summary>
 /// <param name="Parking">The id of the period in which the lane is parked; "" if the queue is free.</param>
-/// <param name="Queue">The number of the queue, or 0 for a queue named after its lane, as Weir 0.1 created
-/// them.</param>
+/// <param name="Queue">The number of the queue, or 0 for a queue named after its lane.</param>
 /// <param name="Order">The position in the order in which queues were filled. A lower number was filled
 /// earlier.</param>
 /// <param name="Version">Of several notes about one queue, the one with the highest version is valid.</param>
 internal sealed record ParkingNote(LaneName Lane, string Parking, int Queue, long Order, long Version)
 {
-    // A prefix for the endpoint's name. Weir 0.1 sees an endpoint that is not configured, and so leaves the note and
-    // the parked fragments unchanged until a newer version owns the shard.
+    // A prefix for the endpoint's name in a note about a numbered queue.
     private const char Mark = '\u001e';
 
     public byte[] Write(string node, ShardId shard) => FragmentMessage.Write(

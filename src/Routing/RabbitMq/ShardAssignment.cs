@@ -1,4 +1,4 @@
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>Which writer should own a shard. Nodes that know the same writers get the same result.</summary>
 public static class ShardAssignment

@@ -1,4 +1,3 @@
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Actors;
@@ -24,13 +23,12 @@ internal sealed record ShardContext(
 
     public ShardEvents ShardEvents { get; } = new(Events);
 
-    public FormerNodes FormerNodes { get; } = new();
-
     /// <summary>Limits how many lanes read their backlog from their own broker queues (see <see cref="LaneParking"/>)
     /// at the same time.</summary>
     public ByteGate Drains { get; } = new(long.MaxValue, ShardLimits.DrainsMax);
 
-    /// <summary>Moves the messages from the corresponding queue of Weir 0.1 to the given queue.</summary>
+    /// <summary>Moves the messages from the corresponding queue without a version in its name to the given
+    /// queue.</summary>
     /// <returns>Whether the old queue exists.</returns>
     public ValueTask<bool> InheritAsync(string queue, CancellationToken cancel) =>
         Broker.MoveAsync(Names.FormerOf(queue), queue, cancel);

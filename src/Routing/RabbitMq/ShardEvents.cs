@@ -1,4 +1,3 @@
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;

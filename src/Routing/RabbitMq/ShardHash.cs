@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Weir.Protocol.Checksums;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>Decides which shard a fragment goes to, and how well a writer suits a shard. The result is the same on
 /// every node and in every version.</summary>

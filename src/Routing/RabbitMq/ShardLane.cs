@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;

@@ -1,6 +1,6 @@
 using Weir.Routing.Foundation.Ports;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>Limits of the writer nodes of a cluster.</summary>
 public static class ShardLimits
@@ -66,13 +66,6 @@ public static class ShardLimits
     /// <summary>A session that the broker has not confirmed for this long is abandoned, with its running pushes. The
     /// broker itself closes it after twice <see cref="BrokerLimits.LeaseMax"/> at the earliest.</summary>
     public static readonly TimeSpan LeaseEnd = BrokerLimits.LeaseMax * 2 - TimeSpan.FromSeconds(2);
-
-    /// <summary>How often an owner moves messages from queues of version 0.1.</summary>
-    public static readonly TimeSpan InheritEvery = TimeSpan.FromSeconds(5);
-
-    /// <summary>The longest interval between checks for queues of Weir 0.1 while none exists. An undetected node of
-    /// that version may still create one.</summary>
-    public static readonly TimeSpan FindFormerWithin = TimeSpan.FromMinutes(10);
 
     /// <summary>A parked queue that no lane has used for this long is deleted, unless it is one of the
     /// <see cref="SpareQueues"/>.</summary>

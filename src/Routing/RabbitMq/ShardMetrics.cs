@@ -1,6 +1,6 @@
 using Weir.Routing.Foundation.Metrics;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>The unlabelled counters of shard events. Every node shows them from its start, so that a query over all
 /// nodes has a value, and the first increase is seen.</summary>

@@ -1,7 +1,7 @@
 using System.Text;
 using Weir.Protocol.Checksums;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>The names of a cluster's queues.</summary>
 /// <param name="cluster">Name of the cluster, which begins every queue name so that several clusters can share a
@@ -30,7 +30,7 @@ public sealed class ShardNames(string cluster)
     /// <param name="number">The queue's number, starting at 1.</param>
     public string Parked(string destination, int shard, int number) => $"{ParkedIndex(destination, shard)}#{number}";
 
-    /// <summary>The queue in which version 0.1 parked one lane of the shard.</summary>
+    /// <summary>The queue, named after its lane, in which a lane of the shard can still be parked.</summary>
     public string Parked(string destination, int shard, string endpoint, string tenant) =>
         $"{ParkedIndex(destination, shard)}.{Text(endpoint)}{TenantSign}{Text(tenant)}";
 
@@ -47,7 +47,7 @@ public sealed class ShardNames(string cluster)
 
     private string Prefix => cluster + Generation;
 
-    /// <summary>Returns the name that a queue had in Weir 0.1.</summary>
+    /// <summary>Returns the name of a queue without the version. Such a queue can still hold messages.</summary>
     public string FormerOf(string queue) => cluster + queue[Prefix.Length..];
 
     /// <summary>Converts a name to a safe part of a queue name. If characters are removed or the name is truncated, a

@@ -1,6 +1,5 @@
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
@@ -197,15 +196,17 @@ internal sealed partial class ShardOwnership : IDisposable
         taken.Release();
     }
 
-    /// <summary>Acquires the shard, moves the messages of Weir 0.1 into its queue, and starts consuming that queue.
-    /// Then keeps moving such messages.</summary>
+    /// <summary>Acquires the shard, takes over the messages in its queues without a version in their name, and starts
+    /// consuming its queue.</summary>
     private async Task TakeAsync(CancellationToken cancel)
     {
         await _context.InheritAsync(_index, cancel);
         await OwnAsync(cancel);
         await _context.InheritAsync(_queue, cancel);
         await _session.ConsumeAsync(_queue, QueueUse.Shard, cancel);
-        await new FormerQueues(_shard, _context).MoveAsync(cancel);
+        // The dead-letter queue belongs to the whole destination, so only the owner of shard 0 moves it.
+        if (_shard.Shard == 0) await _context.InheritAsync(_context.Names.DeadLetters(_shard.Destination), cancel);
+        await Task.Delay(Timeout.InfiniteTimeSpan, _context.Time, cancel); // the ownership ends with any of its loops
     }
 
     private async Task WatchAsync(CancellationToken cancel)

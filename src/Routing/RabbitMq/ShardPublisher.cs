@@ -1,4 +1,3 @@
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;

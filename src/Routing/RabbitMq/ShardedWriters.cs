@@ -4,9 +4,8 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.RabbitMq;
 
-namespace Weir.Routing.Cluster.Sharding;
+namespace Weir.Routing.RabbitMq;
 
 /// <summary>The writers of one node in a RabbitMQ cluster. Acquires the shards that are assigned to the node, and
 /// delivers the fragments in their queues.</summary>
@@ -146,10 +145,7 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
     public async Task FollowAsync(ILiveWriters live, CancellationToken cancel)
     {
         for (var writers = live.Writers; ; writers = await live.ChangedAsync(writers, cancel))
-        {
-            _context.FormerNodes.Note(live.FormerNodes);
             Assign(live.WritersOf);
-        }
     }
 
     /// <summary>Stops acquiring shards, finishes running pushes and releases all shards. Takes at most a little longer

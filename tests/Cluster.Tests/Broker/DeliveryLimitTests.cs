@@ -2,8 +2,8 @@ using System.Globalization;
 using RabbitMQ.Client;
 using Weir.Node.RabbitMq;
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Broker;

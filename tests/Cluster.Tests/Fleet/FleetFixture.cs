@@ -1,6 +1,6 @@
 using System.Globalization;
 using Weir.Cluster.Tests.Support;
-using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.RabbitMq;
 using Xunit.Sdk;
 
 namespace Weir.Cluster.Tests.Fleet;

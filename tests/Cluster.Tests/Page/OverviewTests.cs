@@ -84,21 +84,21 @@ public sealed class OverviewTests : SinkTrial
         await _page.UnrouteAsync("**/api/v1/alerts");
     }
 
-    /// <param name="alerts">The answer that the browser gets. It becomes that of a 0.11.0 writer.</param>
+    /// <param name="alerts">The answer that the browser gets.</param>
     private async Task ShowSentFindingAsync(JsonNode alerts)
     {
-        Assert.True(alerts.AsObject().Remove("notes_on_findings"));
+        alerts["notes_on_findings"] = new JsonArray();
         alerts["silences"] = new JsonArray();
         alerts["alerts"] = JsonNode.Parse("""
             [{"id": "a", "name": "WorkloadCrashing", "state": "firing", "check": "workload_crashes", "labels": {},
-              "annotations": {}, "since": "2026-01-01T00:00:00Z"}]
+              "annotations": {}, "since": "2026-01-01T00:00:00Z", "is_of_workload": true}]
             """);
         await _page.GotoAsync($"{_address}#/alerts");
         await _page.ReloadAsync();
         await Expect(_page.Locator(".hosts")).ToContainTextAsync("WorkloadCrashing");
         await Expect(_page.Locator(".hosts")).Not.ToContainTextAsync("WEIR_NOTIFY_ON");
 
-        alerts["withholds_workload_findings"] = true;
+        alerts["notes_on_findings"] = new JsonArray("To be notified, add `workloads` to `WEIR_NOTIFY_ON`.");
         await _page.ReloadAsync();
         await Expect(_page.Locator(".hosts code")).ToHaveTextAsync(["workloads", "WEIR_NOTIFY_ON"]);
         await _page.GotoAsync($"{_address}#/flow");
@@ -150,6 +150,7 @@ public sealed class OverviewTests : SinkTrial
         await ExpectAsync("main:has(.judgement.ok)", $"watched: {name}");
 
         row["is_trouble_inherited"] = false;
+        row["is_trouble_silenced"] = true;
         alerts["silences"] = JsonNode.Parse($$"""[{"matchers": {"service": "{{name}}"} }]""");
         await ExpectAsync("main:has(.judgement.ok)", $"Silenced: {name}");
 

@@ -90,36 +90,6 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     }
 
     [Fact]
-    public async Task The_answers_of_an_older_writer_are_shown()
-    {
-        await ChangeAsync("**/api/v1/overview", overview => Remove(overview, "signals", "lines"));
-        await ChangeAsync("**/api/v1/nodes/*", node => Remove(node, "edges"));
-        await ChangeAsync("**/api/v1/ledger?*", ledger =>
-        {
-            Remove(ledger, "signals", "reads");
-            Remove(ledger["total"]!, "loss_reasons");
-            ledger["total"]!["dropped"] = JsonNode.Parse("""[{"reason":"drop_oldest","lines":7}]""");
-        });
-        await ChangeAsync("**/api/v1/services/status", list =>
-        {
-            foreach (var service in list["services"]!.AsArray()) Remove(service!, "id", "filter");
-        });
-        await _page.RouteAsync("**/api/v1/alerts", route => route.FulfillAsync(new() { Status = 404 }));
-
-        await OpenAsync("flow");
-
-        await Expect(_page.Locator("[data-name=Read] dd")).ToContainTextAsync("entries/s");
-        await Expect(_page.Locator("path.flow[data-to='loki.process.shop']")).ToHaveCountAsync(1);
-        await Expect(_page.Locator(".legend .dropped")).ToHaveTextAsync("Dropped or lost7");
-        await Expect(_page.Locator(".services [href='#/services/shop']")).ToBeVisibleAsync();
-        await Expect(_page.GetByRole(AriaRole.Alert)).ToContainTextAsync("older version");
-        await _page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
-
-        static void Remove(JsonNode answer, params string[] fields) =>
-            Assert.All(fields, field => Assert.True(answer.AsObject().Remove(field), field));
-    }
-
-    [Fact]
     public async Task A_lane_is_paused_and_goes_on()
     {
         await OpenAsync("lanes");

@@ -34,12 +34,6 @@ public sealed class HostNameTests : IAsyncLifetime
                 return;
             }
 
-            if (!HttpMethods.IsPost(context.Request.Method))
-            {
-                context.Response.StatusCode = StatusCodes.Status404NotFound;
-                return;
-            }
-
             using var body = new StreamReader(context.Request.Body);
             _remotecfgRequests.Enqueue(await body.ReadToEndAsync());
             context.Response.ContentType = "application/proto";
@@ -58,12 +52,12 @@ public sealed class HostNameTests : IAsyncLifetime
     [InlineData(false)]
     [InlineData(true)]
     [Needs(Need.FormerRelease)]
-    public async Task An_upgrade_changes_no_series_or_stream_also_after_a_rollback(bool beganWithShortNames)
+    public async Task An_upgrade_changes_no_series_or_stream_also_after_a_restart(bool beganWithShortNames)
     {
         if (beganWithShortNames) await ExtractSpoolAsync(LastWithShortNames);
         var released = Environment.GetEnvironmentVariable("WEIR_OLD")!;
 
-        foreach (var program in (string[])[released, WeirProcess.Binary, released, WeirProcess.Binary])
+        foreach (var program in (string[])[released, WeirProcess.Binary, WeirProcess.Binary])
         {
             await using var weir = await DeliverAsync(program);
             Assert.Equal(0, await weir.StopAsync());
@@ -73,8 +67,8 @@ public sealed class HostNameTests : IAsyncLifetime
         var runs = _loki.Arrivals.Where(arrival => arrival.Line.StartsWith("run-", StringComparison.Ordinal));
         Assert.Single(runs.Select(arrival => arrival.Stream).Distinct());
         Assert.Single(_remotecfgRequests.Select(request => request.Contains(Full)).Distinct());
-        if (beganWithShortNames) await AssertNamesAsync("web-1", "web-1", runs: 4);
-        else await AssertNamesAsync(Full, "node-3", runs: 4);
+        if (beganWithShortNames) await AssertNamesAsync("web-1", "web-1", runs: 3);
+        else await AssertNamesAsync(Full, "node-3", runs: 3);
     }
 
     [Theory]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# At a release: builds COMMIT, lets it write a storage folder, and lists what it has. Later builds must keep both.
+# At a release: builds COMMIT, and lets it write a storage folder, which later builds must open.
 #   tests/Cluster.Tests/Releases/renew.sh COMMIT
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
@@ -11,4 +11,4 @@ git archive "$commit" | tar -C "$work" -x
 dotnet publish "$work/src/Node" -c Release -v q -o "$work/program"
 echo "$commit" > tests/Cluster.Tests/Releases/last/commit
 sed -i '/^#/!d' tests/Cluster.Tests/Releases/Behaviour/differences.txt
-WEIR_WRITE_RELEASE=$work/program dotnet test tests/Cluster.Tests -c Release --filter 'FullyQualifiedName~Tests.Releases.&FullyQualifiedName!~.Behaviour.'
+WEIR_WRITE_RELEASE=$work/program dotnet test tests/Cluster.Tests -c Release --filter The_last_release_has_a_storage_folder

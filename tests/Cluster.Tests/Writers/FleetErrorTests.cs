@@ -19,7 +19,7 @@ public sealed class FleetErrorTests(ITestOutputHelper output) : IDisposable
         "2026-01-02 10:00:00,124 INFO Served",
     ];
 
-    /// <summary>Two kinds of one family, and two traces that 0.5.0 did not join.</summary>
+    /// <summary>Two kinds of one family, and two traces with a header on their first line.</summary>
     private static readonly string[] Known =
     [
         .. Trace, .. Trace.Select(line => line.Replace("full", "reset by peer", StringComparison.Ordinal)),

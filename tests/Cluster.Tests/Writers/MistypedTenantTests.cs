@@ -59,29 +59,6 @@ public sealed class MistypedTenantTests(ITestOutputHelper output)
         await ExpectAllDeliveredAsync(fleet);
     });
 
-    [Fact]
-    [Needs(Need.Release030)]
-    public Task A_host_of_0_3_0_keeps_holding_until_its_upgrade() => TrialFleet.TryAsync(output, async fleet =>
-    {
-        var writer = await StartWriterAsync(fleet);
-        var (current, old) = (fleet.Hosts[0], fleet.Hosts[1]);
-        old.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
-        await Task.WhenAll(fleet.Hosts.Select(host => JoinMistypedAsync(fleet, host, fleet.HostToken)));
-        var remedy = await ReadRemedyAsync(writer);
-
-        (await writer.AskAsync([.. remedy, "t0", "--yes"])).Expect(
-            1, "moved 10 entries", "node h1 runs an older release");
-        await fleet.Lines.ArrivedAsync(current.Name);
-        Assert.All(fleet.Sinks, sink => Assert.Equal(10, sink.Count));
-
-        await old.StopAsync();
-        old.Program = WeirProcess.Binary;
-        await old.StartAsync();
-        await Eventually.SeeAsync("the upgraded host's lines", () => writer.AskAsync([.. remedy, "t0", "--yes"]),
-            _ => fleet.Sinks[0].Count > 10);
-        await ExpectAllDeliveredAsync(fleet);
-    });
-
     /// <summary>Also adds two hosts, which have yet to join.</summary>
     private static async Task<FleetNode> StartWriterAsync(TrialFleet fleet)
     {

@@ -15,24 +15,22 @@ public sealed class MixedProblemsTests(ITestOutputHelper output)
     public Task Both_sides_show_lane_and_component_problems() => TrialFleet.TryAsync(output, async fleet =>
     {
         await fleet.GrowAsync(writers: 1, hosts: 1);
-        await ProvokeAndFixAsync(fleet, fleet.Writers[0], fleet.Hosts[0]);
+        await ProvokeAndFixAsync(fleet);
     });
 
-    /// <summary>A node of 0.3.0 prints no codes, and reads the texts of newer ones.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Needs(Need.Release030)]
-    public Task So_they_do_if_one_runs_0_3_0(bool isWriterOlder) => TrialFleet.TryAsync(output, async fleet =>
+    [Needs(Need.FormerRelease)]
+    public Task So_they_do_with_the_last_release(bool isWriterOlder) => TrialFleet.TryAsync(output, async fleet =>
     {
         await fleet.GrowAsync(writers: 1, hosts: 1);
-        var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
-        var (older, newer) = isWriterOlder ? (writer, host) : (host, writer);
-        older.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
-        await ProvokeAndFixAsync(fleet, newer);
+        var older = isWriterOlder ? fleet.Writers[0] : fleet.Hosts[0];
+        older.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        await ProvokeAndFixAsync(fleet);
     });
 
-    private static async Task ProvokeAndFixAsync(TrialFleet fleet, params FleetNode[] nodesWithCodes)
+    private static async Task ProvokeAndFixAsync(TrialFleet fleet)
     {
         var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
         await fleet.StartAsync(writers: 1, hosts: 1);
@@ -53,7 +51,7 @@ public sealed class MixedProblemsTests(ITestOutputHelper output)
             "t2.*no tenant entry", "syslog.taken.*in use.*port");
         await ExpectAsync(host, "t0.*401(?!.*wrong password).*password or token", "t1.*entry.*on a writer", "t2.*entry",
             "syslog.taken.*in use.*port");
-        foreach (var node in nodesWithCodes)
+        foreach (var node in (FleetNode[])[writer, host])
             (await node.AskAsync("status", "--check")).Expect(1, "[endpoint.unauthorized]", "[lane.tenant_held]");
         (await host.AskAsync("status", "--check")).Expect(1, "`weir status` on a writer");
 

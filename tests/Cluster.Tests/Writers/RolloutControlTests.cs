@@ -49,7 +49,7 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
     });
 
     [Fact]
-    [Needs(Need.Release030)]
+    [Needs(Need.FormerRelease)]
     public Task An_upgrade_finishes_a_rollout_and_old_hosts_take_more() => TrialFleet.TryAsync(output, UpgradeAsync);
 
     private static async Task UpgradeAsync(TrialFleet fleet)
@@ -57,20 +57,19 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
         await fleet.GrowAsync(writers: 1, hosts: 2);
         var (writer, upgraded) = (fleet.Writers[0], fleet.Hosts[0]);
         foreach (var node in fleet.Hosts.Append(writer))
-            node.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
+            node.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
         await fleet.StartManagedAsync(writers: 1, hosts: 2);
-        (await fleet.ApplyAsync(fleet.Describe("one"), "0s", "--pause-after-canary")).Expect(1, "upgrade the writers");
 
         var applying = fleet.ApplyAsync(fleet.Describe("one"), "1s");
         await writer.SeeHostsAsync("trial", 1);
         await Task.WhenAll(writer.StopAsync(), upgraded.StopAsync());
         (writer.Program, upgraded.Program) = (FleetNode.OrdinaryBuild, WeirProcess.Binary);
-        var scratch = await PreventPlansAsync(fleet, upgraded);
         await Task.WhenAll(writer.StartAsync(), upgraded.StartAsync());
         (await applying).Expect(0, "2 current", "complete");
 
-        // The upgraded host cannot plan. Only a rollout that this release began needs consent for that.
-        await ExpectDeclineUntilPlansWorkAsync(fleet, scratch);
+        (await fleet.ApplyAsync(fleet.Describe("two"), "1s")).Expect(0, "2 current");
+        await fleet.ExpectVersionAsync("two", fleet.Hosts);
+        await fleet.ExpectEachLineOnceAsync();
     }
 
     /// <returns>A file that is in the way of the host's folder for plans.</returns>

@@ -1,4 +1,7 @@
+using System.Diagnostics;
+using System.Text;
 using Weir.Cluster.Tests.Support;
+using Weir.Cluster.Tests.Writers.Paths;
 using Weir.Support;
 using Xunit.Abstractions;
 
@@ -88,6 +91,45 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             await TrialFleet.UnitedAsync(fleet.Writers);
         }
     });
+
+    [Fact]
+    public Task An_outdated_host_is_named_and_loses_no_line() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.GrowAsync(writers: 1, hosts: 1);
+        var writer = fleet.Writers[0];
+        var host = fleet.Hosts[0];
+        host.Program = CopyWithLowVersion(Path.Combine(fleet.Folder, "outdated"));
+        await fleet.StartAsync(writers: 1, hosts: 1);
+
+        await fleet.Lines.FlowAsync(host);
+        await writer.ReportsAsync("node.upgrade_needed");
+        (await writer.AskAsync("logs", "served")).Expect(2, "node h0 needs an upgrade");
+
+        await fleet.Lines.WriteDuringAsync(fleet.Hosts, UpgradeAsync(host, WeirProcess.Binary));
+        await fleet.Lines.ArrivedOnceAsync();
+        await writer.HealthyAsync();
+    });
+
+    /// <returns>The last release's binary, changed to report the version 0.10.0.</returns>
+    private static string CopyWithLowVersion(string folder)
+    {
+        var released = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        Directory.CreateDirectory(folder);
+        foreach (var path in Directory.GetFileSystemEntries(Path.GetDirectoryName(released)!))
+        {
+            var name = Path.GetFileName(path);
+            if (name is "weir" or "weir.dll") File.Copy(path, Path.Combine(folder, name));
+            else File.CreateSymbolicLink(Path.Combine(folder, name), path);
+        }
+
+        var assembly = Path.Combine(folder, "weir.dll");
+        var version = Encoding.UTF8.GetBytes(FileVersionInfo.GetVersionInfo(assembly).ProductVersion!);
+        var bytes = File.ReadAllBytes(assembly);
+        for (var at = bytes.AsSpan().IndexOf(version); at >= 0; at = bytes.AsSpan().IndexOf(version))
+            "0.10.0"u8.CopyTo(bytes.AsSpan(at));
+        File.WriteAllBytes(assembly, bytes);
+        return Path.Combine(folder, "weir");
+    }
 
     /// <summary>The host h2 has died, h3 is revoked, and one lane is paused.</summary>
     private static async Task<(string OperatorToken, string Lane)> StartLastReleaseAsync(TrialFleet fleet)

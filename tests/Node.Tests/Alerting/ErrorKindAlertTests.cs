@@ -59,7 +59,7 @@ public sealed class ErrorKindAlertTests
     {
         _fleet.Hosts[0].Sending = report =>
         {
-            report.ListsDetails = isOfEvaluator;
+            if (!isOfEvaluator) report.KindsRevision = 0;
             foreach (var series in report.Series) series.Group = Regex.Replace(series.Group, @",\S*", "");
         };
         Assert.Equal(2, Announce(Trace("disk was full"), $"{Syslog}ERROR request failed").Count);

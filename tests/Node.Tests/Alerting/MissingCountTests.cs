@@ -181,28 +181,6 @@ public sealed class MissingCountTests
     }
 
     [Fact]
-    public void A_host_of_release_0_4_still_counts_and_shows_that_it_is_blocked()
-    {
-        var rule = new AlertRuleOptions { Name = "Failed", Filter = "error", Window = TimeSpan.FromSeconds(30) };
-        var fleet = new SimulatedFleet(SendTo(Receiver("ntfy")) with { Rules = [rule] })
-        {
-            ChangeReport = report =>
-            {
-                report.ClockMs = report.SinceMs = 0;
-                foreach (var series in report.Series) series.Buckets[0] = 0;
-            },
-        };
-        fleet.Write(0, ["error"]);
-        fleet.Run();
-
-        fleet.Hosts[0].State.Lanes.Add(new LaneState { BlockedSources = { "loki.source.file.app" } });
-        fleet.Run(300);
-
-        Assert.Equal(["firing"], fleet.Told());
-        Assert.Equal(CountStatus.Blocked, Assert.Single(fleet.State.List().MissingNodes).Status);
-    }
-
-    [Fact]
     public void A_host_gets_only_the_rules_and_names_of_its_own_tenants()
     {
         const string Rules = """

@@ -288,22 +288,6 @@ public sealed class NewErrorTests
     }
 
     [Fact]
-    [Provokes("alert.errors_unseen")]
-    public void A_host_of_the_previous_release_is_named_and_its_counts_are_no_kinds()
-    {
-        _fleet.Hosts[0].Sending = report =>
-        {
-            report.ListsKinds = false;
-            foreach (var series in report.Series) series.Group = "";
-        };
-        _fleet.Write(0, [Header]);
-        _fleet.Run(30);
-
-        Assert.Equal(("alert.errors_unseen", "h0"), (Assert.Single(_fleet.Faults).Kind.Code, _fleet.Faults[0].Subject));
-        Assert.Empty(_fleet.Sent);
-    }
-
-    [Fact]
     public void With_several_tenants_a_receiver_that_names_none_gets_no_text_of_a_line()
     {
         _fleet.Write(0, [Started], tenant: "b");

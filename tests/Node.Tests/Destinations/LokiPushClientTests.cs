@@ -20,7 +20,6 @@ public sealed class LokiPushClientTests
 
     [Theory]
     [InlineData("endpoint.store_disabled", "any text", "endpoint.store_disabled")]
-    [InlineData(null, "this Weir node runs without --store.enabled", "endpoint.store_disabled")]
     [InlineData("endpoint.timeout", "--store.enabled", "endpoint.wrong_url")]
     [InlineData(null, "not found", "endpoint.wrong_url")]
     [Provokes("endpoint.store_disabled")]

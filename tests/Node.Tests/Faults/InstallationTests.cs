@@ -78,22 +78,10 @@ public sealed class InstallationTests : IDisposable
         Assert.All(FaultCatalogue.All.Except(NeedSystemd), fault => Assert.DoesNotMatch(foreign, Receive(node, fault)));
     }
 
-    [Theory]
-    [InlineData("in_pod", "securityContext")]
-    [InlineData("in_container", "cap_add")]
-    [InlineData("none", "under systemd, run `sudo install -Dm644 -t /etc/systemd/system/weir.service.d ")]
-    public void The_facts_of_an_older_node_still_select_the_remedy(string fact, string part) =>
-        Assert.Contains(part, ExporterFaults.ProcessesDenied.Create().With(fact, true).Remedy);
-
-    [Theory]
-    [InlineData("Pod", "in_pod")]
-    [InlineData("Container", "in_container")]
-    public void An_older_node_gets_the_facts_that_it_knows(string kind, string fact)
-    {
-        var node = new Installation(Enum.Parse<InstallationKind>(kind));
-
-        Assert.Equal("true", node.Fit(ExporterFaults.ProcessesDenied.Create())[fact]);
-    }
+    [Fact]
+    public void A_fault_without_an_installation_has_the_remedy_for_systemd() => Assert.Contains(
+        "under systemd, run `sudo install -Dm644 -t /etc/systemd/system/weir.service.d ",
+        ExporterFaults.ProcessesDenied.Create().Remedy);
 
     [Theory]
     [InlineData("TakenOver", "app", "7", "`sudo usermod -aG app agent && sudo systemctl restart alloy`")]

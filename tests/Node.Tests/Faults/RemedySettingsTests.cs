@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.RegularExpressions;
 using Weir.Node.Configuration;
 using Weir.Node.Tests.Reference;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Foundation.Faults;
@@ -131,7 +130,7 @@ public sealed partial class RemedySettingsTests
     {
         var caller = new CallerOptions("web-1:9", "/a b", "shop");
         var commands = RenderAll().Select(remedy => caller.AddTo(remedy.Text.Render(), remedy.Text.Commands))
-            .SelectMany(OlderResponses.ListCommands).Distinct().ToList();
+            .SelectMany(SuggestedCommand.FindAll).Distinct().ToList();
 
         Assert.Contains(@"weir lanes resume 'it'\''s 1' --addr web-1:9 --token-file '/a b'", commands);
         Assert.All(commands, line => Assert.Empty(

@@ -12,6 +12,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
@@ -46,8 +47,13 @@ public sealed class OperatorCommandTests : OperatorTrial
     public async Task Status_says_what_is_wrong_on_a_node_in_lines_of_their_own()
     {
         await using var rig = await ClusterRig.StartAsync();
-        rig.Beside.Add(Shown("configuration", HealthState.Unhealthy, "a.alloy was not taken over"));
-        rig.Beside.Add(Shown("discovery.relabel.c", HealthState.Degraded, "0 of 5 targets kept"));
+        var failed = ConfigurationFaults.LoadFailed.Create().With("error", "a.alloy was not taken over");
+        var hint = new FaultKind("test.hint", FaultLevel.Warning)
+        {
+            Meaning = "", Cause = "0 of 5 targets kept", Remedy = "compare its rules with the labels",
+        };
+        rig.Beside.Add(ComponentState.Create("configuration", failed, DateTimeOffset.UnixEpoch));
+        rig.Beside.Add(ComponentState.Create("discovery.relabel.c", hint.Create(), DateTimeOffset.UnixEpoch));
         rig.Part.Participation.Presence.Changed();
         await rig.UntilAsync("/api/v1/nodes", nodes => nodes[0].GetProperty("degraded").GetArrayLength() == 1);
 
@@ -60,7 +66,7 @@ public sealed class OperatorCommandTests : OperatorTrial
             + $"  a.alloy was not taken over\n  → fix the problems that `weir doctor --addr {Address(rig)}` ",
             Output.ToString(), StringComparison.Ordinal);
         Assert.Contains(
-            $"\n\n{Host}: discovery.relabel.c [component.unclassified]\n  0 of 5 targets kept\n  → ",
+            $"\n\n{Host}: discovery.relabel.c [test.hint]\n  0 of 5 targets kept\n  → ",
             Output.ToString(), StringComparison.Ordinal);
     }
 
@@ -370,7 +376,4 @@ public sealed class OperatorCommandTests : OperatorTrial
             .Any(lane => lane.GetProperty("state").GetString() == "misconfigured"));
         return rig;
     }
-
-    private static ComponentState Shown(string id, HealthState state, string message) =>
-        new(id, id, new Health(state, message, DateTimeOffset.UnixEpoch), [], null, null, null);
 }

@@ -63,11 +63,12 @@ public sealed class FleetServicesTests : OperatorTrial
         var time = new ManualTime();
         var hosts = new SimulatedHosts();
         await using var rig = await ClusterRig.StartAsync(ties: new ClusterLinks(hosts), time: time);
+        new ServiceReporter(rig.Spool, rig.Delivery, store: null, time).AddTo(rig.Part.Service);
         var cluster = rig.Part.Participation;
         hosts.Reply = cluster.Requests.Complete;
         for (var i = 0; i < SimulatedHosts.Count; i++)
         {
-            var state = new NodeState { Name = $"web-{i}", ListsServices = i != 8 };
+            var state = new NodeState { Name = $"web-{i}" };
             cluster.Members.Take(new NodeMessage { From = $"h{i}", State = state }, bytes: 100);
         }
 
@@ -111,9 +112,6 @@ public sealed class FleetServicesTests : OperatorTrial
     {
         public const int Count = 1000;
 
-        private readonly ByteString _older = ByteString.CopyFrom(
-            JsonText.ToBytes(new StreamCounts([new("loki.write.a", "", """{app="s0"}""", [new(0, 60, 0)])], 0)));
-
         private readonly ByteString _report = new ServiceReport
         {
             Services =
@@ -135,7 +133,7 @@ public sealed class FleetServicesTests : OperatorTrial
         public ValueTask<bool> SendAsync(string? node, ReadOnlyMemory<byte> message, CancellationToken cancel)
         {
             if (NodeMessage.Parser.ParseFrom(message.Span).Request is not { } request) return new(true);
-            var answer = new Answer { Id = request.Id, Json = request.ListServices is null ? _older : _report };
+            var answer = new Answer { Id = request.Id, Json = _report };
             if (node != "h7") Reply!(node!, answer);
             if (Interlocked.Increment(ref _asked) == Count) AllAsked.SetResult();
             return new(true);

@@ -24,13 +24,11 @@ public sealed class GoneServicesTests
         Assert.Equal(!hasAllRows, $"{output}".Contains("\n25 ", StringComparison.Ordinal));
     }
 
-    /// <param name="watched">Null for a watcher of 0.11.0.</param>
     [Theory]
     [InlineData("", "ci", true)]
     [InlineData("shop", "ci", false)]
-    [InlineData(null, "ci", false)]
-    [InlineData(null, "shop", true)]
-    public void Only_a_watcher_of_its_namespace_knows_that_a_pod_is_gone(string? watched, string space, bool isGone) =>
+    [InlineData("shop", "shop", true)]
+    public void Only_a_watcher_of_its_namespace_knows_that_a_pod_is_gone(string watched, string space, bool isGone) =>
         Assert.Equal(isGone, List(Watch(watched), [Read(space, "probe")]).Exists(row => row.IsGone));
 
     [Fact]
@@ -53,15 +51,15 @@ public sealed class GoneServicesTests
         var removed = new ServicePart(file) { Name = "import", ContainerLabels = { "import" } };
         var report = new ServiceReport
         {
-            HasProjects = true, CheckedPlatforms = { PlatformKind.Containers }, Services = { file, removed },
+            CheckedPlatforms = { PlatformKind.Containers }, Services = { file, removed },
         };
 
         Assert.Equal("import", Assert.Single(List(report, []), row => row.IsGone).Name);
     }
 
-    private static ServiceReport Watch(string? space) => new()
+    private static ServiceReport Watch(string space) => new()
     {
-        HasProjects = true, WatchedNamespaces = { space is null ? [] : new[] { space } },
+        WatchedNamespaces = { space },
         Services = { WorkloadParts.Create(WorkloadRowTests.Run("shop", "cart", "app", "cart"), [], [], "") },
     };
 
@@ -71,5 +69,5 @@ public sealed class GoneServicesTests
     };
 
     private static List<ServiceRow> List(ServiceReport platform, List<ServicePart> lines) => ServiceRows.Merge(
-        [new("watch", platform), new("agent", new() { HasProjects = true, Services = { lines } })], [], false);
+        [new("watch", platform), new("agent", new() { Services = { lines } })], [], false);
 }

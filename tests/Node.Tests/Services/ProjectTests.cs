@@ -27,7 +27,7 @@ public sealed class ProjectTests
         var unit = new InstancePart { Name = "nginx.service", Platform = PlatformKind.Systemd, Aliases = { "nginx" } };
         var report = new ServiceReport
         {
-            HasProjects = true, Services = { lines, new ServicePart { Name = unit.Name, Containers = { unit } } },
+            Services = { lines, new ServicePart { Name = unit.Name, Containers = { unit } } },
         };
 
         var rows = ServiceRows.Merge([new("web-1", report)], [], showsDetails: true, "nginx");
@@ -69,7 +69,7 @@ public sealed class ProjectTests
     public void A_check_prefers_a_container_to_lines_of_the_same_name(bool isCheck, string name)
     {
         var renamed = new ServicePart(Create("shop", "api")) { Name = "shop-api-1" };
-        var report = new ServiceReport { HasProjects = true, Services = { renamed, new ServicePart { Name = "api" } } };
+        var report = new ServiceReport { Services = { renamed, new ServicePart { Name = "api" } } };
 
         var rows = ServiceRows.Merge([new("web-1", report)], [], showsDetails: true, "api", isCheck);
 
@@ -86,7 +86,7 @@ public sealed class ProjectTests
     [Fact]
     public void A_failed_run_shows_in_the_row_and_the_details_and_is_no_trouble()
     {
-        var report = new ServiceReport { HasProjects = true, Services = { Create("shop", "db"), Create("x", "db") } };
+        var report = new ServiceReport { Services = { Create("shop", "db"), Create("x", "db") } };
         var run = new ServiceEvent
         {
             Kind = ServiceEventKind.FailedRun, Project = "shop", Service = "db", At = 1, ExitCode = "23",
@@ -103,16 +103,15 @@ public sealed class ProjectTests
     }
 
     [Fact]
-    public void An_older_node_and_a_central_store_join_the_row_of_a_project()
+    public void Another_node_and_a_central_store_join_the_row_of_a_project()
     {
-        var older = new ServicePart { Name = "api", Containers = { Contain("shop", "api") } };
         var stored = new ServicePart { Name = "api", IsCentral = true, Errors = { 3 } };
 
         var row = Assert.Single(ServiceRows.Merge(
             [
-                new("new", new() { HasProjects = true, Services = { Create("shop", "api") } }),
-                new("old", new() { Services = { older } }),
-                new("writer", new() { HasProjects = true, Services = { stored } }),
+                new("new", new() { Services = { Create("shop", "api") } }),
+                new("other", new() { Services = { Create("shop", "api") } }),
+                new("writer", new() { Services = { stored } }),
             ], [], showsDetails: false));
 
         Assert.Equal(("shop", 2, 3), (row.Project, row.HostCount, row.Errors));
@@ -157,7 +156,7 @@ public sealed class ProjectTests
             .. runs.Select(name =>
                 new ServicePart { Name = name, Containers = { new InstancePart { Name = name, State = "exited" } } }),
         ];
-        var report = new ServiceReport { HasProjects = true };
+        var report = new ServiceReport();
         report.Services.Add(ServiceSelection.SelectCandidates(wanted, parts));
         return ServiceRows.Merge([new("web-1", report)], [], showsDetails: wanted.Length > 0, wanted, isCheck);
     }

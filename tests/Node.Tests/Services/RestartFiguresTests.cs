@@ -51,7 +51,7 @@ public sealed class RestartFiguresTests : SearchTrial
     }
 
     [Fact]
-    public void The_quiet_service_of_an_older_node_is_unknown_and_its_busy_one_is_not()
+    public void Without_a_meter_a_quiet_service_is_unknown_and_a_busy_one_is_not()
     {
         var quiet = new ServicePart { Name = "backup", IsRead = true, LinesPerMinute = 0, BytesPerDay = 0 };
         var busy = new ServicePart(quiet) { BytesPerDay = 9, LastLineAgeMs = 1000 };
@@ -73,7 +73,7 @@ public sealed class RestartFiguresTests : SearchTrial
     }
 
     private static ServiceRow Merge(params ServicePart[] parts) => Assert.Single(ServiceRows.Merge(
-        parts.Select((part, i) => new NodeServices($"node-{i}", new() { HasProjects = true, Services = { part } })),
+        parts.Select((part, i) => new NodeServices($"node-{i}", new() { Services = { part } })),
         [], showsDetails: false));
 
     private ServicePart ReadRestarted(TimeSpan? uptime = null)

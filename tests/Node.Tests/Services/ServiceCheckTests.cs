@@ -156,7 +156,7 @@ public sealed class ServiceCheckTests
     {
         var containers = new ContainerListing(life.List(), life.Record.Clone(), life.Now, isPodman);
         var part = new ServicePart { Name = "db", Containers = { containers.Complete() } };
-        var report = new ServiceReport { HasProjects = true, Services = { part } };
+        var report = new ServiceReport { Services = { part } };
         return new ServiceList(ServiceRows.Merge([new("web-1", report)], [], showsDetails: true), 0, [], []);
     }
 }

@@ -24,7 +24,7 @@ public sealed class TroubleSilencesTests
         Assert.Equal((isSilenced, false), (IsSilenced(now: 1), IsSilenced(now: 2)));
 
         bool? IsSilenced(long now) => ServiceRows.Merge(
-            [new("web-1", new() { HasProjects = true, Services = { part } })], [], showsDetails: false,
+            [new("web-1", new() { Services = { part } })], [], showsDetails: false,
             silences: new TroubleSilences([silence], now))[0].IsTroubleSilenced;
     }
 }

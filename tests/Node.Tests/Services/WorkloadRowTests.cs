@@ -126,7 +126,7 @@ public sealed class WorkloadRowTests
     {
         const string Wanted = "load-q10avcet";
         var cluster = WorkloadParts.Create(Run("shop", "load", "base", "load-0"), [], [], Wanted);
-        var report = new ServiceReport { HasProjects = true, Services = { cluster, Read("shop", "load", Wanted) } };
+        var report = new ServiceReport { Services = { cluster, Read("shop", "load", Wanted) } };
 
         var rows = ServiceRows.Merge([new("node", report)], [], showsDetails: true, Wanted, isCheck: true);
 
@@ -152,7 +152,7 @@ public sealed class WorkloadRowTests
     }
 
     private static ServicePart Read(string space, string name, string pod) =>
-        new(new PartKey(space, name, PodNames.GetGroup(pod)).CreatePart())
+        new(new PartKey(space, name, PodNames.GetGroup(pod), PodNames.FindWorkload(pod, "agent") ?? "").CreatePart())
         {
             ProjectLabel = PodLabels.Namespace, IsRead = true, LinesPerMinute = 1,
         };
@@ -164,6 +164,6 @@ public sealed class WorkloadRowTests
         return ServiceRows.Merge(nodes, findings, showsDetails: wanted.Length > 0, wanted);
 
         NodeServices Answer(string host, List<ServicePart> parts) =>
-            new(host, new() { HasProjects = true, Services = { ServiceSelection.SelectCandidates(wanted, parts) } });
+            new(host, new() { Services = { ServiceSelection.SelectCandidates(wanted, parts) } });
     }
 }

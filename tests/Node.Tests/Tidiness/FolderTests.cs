@@ -4,10 +4,10 @@ using Weir.Node.Hosting;
 using Weir.Node.RabbitMq;
 using Weir.Node.Wiring;
 using Weir.Protocol.Batches;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Redaction;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.RabbitMq;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Tidiness;
@@ -18,8 +18,6 @@ public sealed partial class FolderTests
 {
     /// <summary>Stands for the files that lie in a folder itself, beside its subfolders.</summary>
     private const string OwnFiles = ".";
-
-    private const string ReleasedNamespace = "Weir.Routing.Cluster.Sharding";
 
     private static readonly string Source = Path.Combine(Repository.Root, "src");
 
@@ -32,14 +30,6 @@ public sealed partial class FolderTests
     /// <summary>The only exception: a public diagnostic hides secrets by itself, which takes the parsers.</summary>
     private static readonly TypeReference Redaction = new(typeof(RedactedSource).FullName!, typeof(Redactor).FullName!);
 
-    /// <summary>These files of <c>src/Routing/RabbitMq</c> have public types, which keep the namespace that they were
-    /// released with.</summary>
-    private static readonly string[] ReleasedFiles =
-    [
-        "ClusterDeadLetters", "ClusterRoute", "FragmentEpochs", "GivenUpFragments", "ShardAssignment", "ShardHash",
-        "ShardLimits", "ShardMetrics", "ShardNames", "ShardedWriters",
-    ];
-
     [Fact]
     public void A_namespace_is_the_path_of_its_folder()
     {
@@ -47,10 +37,8 @@ public sealed partial class FolderTests
             from file in Directory.EnumerateFiles(Source, "*.cs", SearchOption.AllDirectories)
             let folder = Path.GetRelativePath(Source, Path.GetDirectoryName(file)!).Replace('/', '.')
             let name = NamespaceLine().Match(File.ReadAllText(file)).Groups[1].Value
-            let isReleased = folder == "Routing.RabbitMq"
-                && ReleasedFiles.Contains(Path.GetFileNameWithoutExtension(file))
             where !folder.Split('.').Any(part => part is "obj" or "bin")
-            where name.Length > 0 && name != (isReleased ? ReleasedNamespace : $"Weir.{folder}")
+            where name.Length > 0 && name != $"Weir.{folder}"
             select $"{file}: {name}";
 
         Assert.Empty(others);
@@ -135,8 +123,7 @@ public sealed partial class FolderTests
         return left;
     }
 
-    private static string[] FoldersOf(string type) =>
-        type.Replace($"{ReleasedNamespace}.", "Weir.Routing.RabbitMq.").Split('.')[..^1];
+    private static string[] FoldersOf(string type) => type.Split('.')[..^1];
 
     private static string NameOf(string type) => type.Split('.')[^1];
 

@@ -56,7 +56,7 @@ public sealed partial class PartsTests
     [Theory]
     [InlineData("tidiness.partstests.the_workflow", "Node")]
     [InlineData("Protocol.Tests.", "Protocol")]
-    [InlineData("Writers.MixedProblemsTests", "Cluster release-0.3")]
+    [InlineData("Writers.MixedProblemsTests", "Cluster last-release")]
     [InlineData("Docker.Engines.Podman", "Cluster last-release")] // it inherits its tests
     [InlineData("Node.Tests.Writers.MixedProblemsTests", "")]
     public async Task A_name_selects_only_the_builds_that_its_tests_need(string name, string builds)

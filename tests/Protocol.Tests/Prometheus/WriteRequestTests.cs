@@ -218,7 +218,7 @@ public sealed class WriteRequestTests
         var bytes = 0;
         foreach (var (timestamp, value) in samples) bytes += WriteRequestWriter.SampleBytes(timestamp, value);
         var written = WriteRequestWriter.WriteSeriesHeader(buffer, series.Series, bytes);
-        if (written != WriteRequestWriter.SeriesHeaderBytes(series.Series.Length, bytes))
+        if (written != FieldWriter.Bytes(series.Series.Length + bytes) - bytes)
             throw new InvalidOperationException($"the header has {written} bytes");
         foreach (var (timestamp, value) in samples)
             written += WriteRequestWriter.WriteSample(buffer[written..], timestamp, value);

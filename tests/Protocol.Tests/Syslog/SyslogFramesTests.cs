@@ -102,7 +102,7 @@ public sealed class SyslogFramesTests
             }
 
             if (end == bytes.Length) return string.Join(',', found);
-            Assert.True(end - start <= MessageMax + SyslogFrames.OverheadMax + 30, "more is kept than a message");
+            Assert.True(end - start <= MessageMax + 46, "more is kept than a message");
         }
     }
 }

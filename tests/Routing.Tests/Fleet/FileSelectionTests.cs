@@ -19,7 +19,7 @@ public sealed class FileSelectionTests
     {
         var attributes = new Dictionary<string, string>(StringComparer.Ordinal) { ["role"] = role, ["env"] = env };
 
-        Assert.Equal(file, FileSelection.Find(Files, ["id", host], attributes));
+        Assert.Equal(file, FileSelection.FindForHost(Files, "id", host, attributes));
     }
 
     [Theory]
@@ -55,6 +55,6 @@ public sealed class FileSelectionTests
     }
 
     [Fact]
-    public void Without_a_default_there_may_be_none() =>
-        Assert.Null(FileSelection.Find(["a.alloy", "role=db.alloy"], ["b"], new Dictionary<string, string>()));
+    public void Without_a_default_there_may_be_none() => Assert.Null(
+        FileSelection.FindForHost(["a.alloy", "role=db.alloy"], "id", "b", new Dictionary<string, string>()));
 }

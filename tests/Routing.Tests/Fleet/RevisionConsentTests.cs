@@ -29,7 +29,7 @@ public sealed class RevisionConsentTests
         var returned = FindOrder();
 
         Assert.True(applied is { HasIsRollback: true, IsRollback: false });
-        Assert.True(returned is { Text: "one", IsRollback: true, ConsentMs: 0 }); // hosts of 0.4.0 load it as before
+        Assert.True(returned is { Text: "one", IsRollback: true, ConsentMs: 0 });
         Assert.Equal(consentMs, returned.RollbackConsentMs);
 
         RunRevision FindOrder()

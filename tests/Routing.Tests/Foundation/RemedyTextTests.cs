@@ -31,10 +31,6 @@ public sealed class RemedyTextTests
     }
 
     [Fact]
-    public void A_problem_of_an_older_node_has_steps() =>
-        Assert.Equal(["a", "b"], new Problem(ProblemLevel.Error, "", "", "", "", "a; b", null).RemedySteps);
-
-    [Fact]
     public void Commands_name_the_node_and_where_they_run()
     {
         var remedy = RemedyText.Create(Template, Plain);

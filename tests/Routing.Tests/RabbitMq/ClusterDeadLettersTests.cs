@@ -1,8 +1,8 @@
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.RabbitMq;
 

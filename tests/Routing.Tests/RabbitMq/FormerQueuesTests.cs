@@ -1,9 +1,6 @@
-using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
-using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.RabbitMq;
 
@@ -41,9 +38,6 @@ public sealed class FormerQueuesTests
             _fixture.Assign(await _fixture.StartAsync("w1", endpoint));
             await _fixture.DeliveredAsync();
 
-            // An agent that is not upgraded yet goes on.
-            for (var i = 11; i <= 15; i++) await PutAsync(shard, Message(i, fields => fields));
-            await _fixture.DeliveredAsync();
             var reader = new ClusterDeadLetters(
                 _fixture.Broker.Connect("reader"), names, 1, () => [ShardFixture.Id], _fixture.Time);
             letters = (await reader.ListAsync(0, 10, default)).Letters;
@@ -52,47 +46,6 @@ public sealed class FormerQueuesTests
         _fixture.AssertDelivered(endpoint);
         Assert.Equal("r", Assert.Single(letters).Letter.Reason);
     }
-
-    [Fact]
-    public void The_queue_of_an_agent_that_comes_later_is_found_at_once_and_emptied_when_it_goes()
-    {
-        var endpoint = new ShardEndpoint(_fixture.Time);
-        var agent = _fixture.Broker.Connect("agent of the first version");
-        var queue = _fixture.Names.FormerOf(_fixture.Names.Shard(ShardFixture.Id, 0));
-        _fixture.Run(async () =>
-        {
-            using var stop = new CancellationTokenSource();
-            var writer = await _fixture.StartAsync("w1", endpoint);
-            var members = new Members(
-                new NodeSelf("w1", "w1", [NodeSelf.Writer], "", default), new NodeEvents(writer.Log, writer.Metrics),
-                _fixture.Time);
-            var defined = new DestinationState { Id = ShardFixture.Id, Endpoints = { "a" } };
-            members.Take(Said("w1", new() { ClockMs = 1, Roles = { NodeSelf.Writer }, Destinations = { defined } }), 1);
-            var following = writer.Run(() => writer.Writers.FollowAsync(members, stop.Token));
-            await _fixture.WaitAsync(30);
-
-            members.Take(Said("old", new NodeState { Broker = new BrokerState() }), 1);
-            await _fixture.WaitAsync(1);
-            await agent.DeclareAsync(queue, QueueUse.Shard, default);
-            await agent.PublishAsync(queue, Message(1, fields => fields), default);
-            await _fixture.WaitAsync(ShardLimits.InheritEvery.TotalSeconds);
-            Assert.Empty(_fixture.Broker.Messages(queue));
-
-            await agent.PublishAsync(queue, Message(2, fields => fields), default);
-            members.Leave(new NodeMessage { From = "old" });
-            await _fixture.WaitAsync(1);
-            Assert.Empty(_fixture.Broker.Messages(queue));
-
-            await _fixture.DeliveredAsync();
-            stop.Cancel();
-            await following.ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        });
-
-        _fixture.AssertDelivered(endpoint);
-    }
-
-    private static NodeMessage Said(string node, NodeState state) => new() { From = node, State = state };
 
     private byte[] Message(int sequence, Func<FragmentFields, FragmentFields> change)
     {

@@ -2,12 +2,12 @@ using System.Globalization;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.RabbitMq;
 

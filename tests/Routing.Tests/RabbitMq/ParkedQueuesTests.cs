@@ -1,5 +1,4 @@
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.RabbitMq;
 

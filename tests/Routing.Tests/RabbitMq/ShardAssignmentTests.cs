@@ -1,5 +1,5 @@
 using System.Globalization;
-using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.RabbitMq;
 

@@ -1,4 +1,4 @@
-using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.RabbitMq;
 

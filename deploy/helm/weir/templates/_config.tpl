@@ -59,10 +59,9 @@ alerting {
 {{- end }}{{ end }}
 {{- end }}
 
-{{/* Not empty if the events pod watches workloads. An image that is pinned to 0.8 or earlier would reject the block. */}}
+{{/* Not empty if the events pod watches workloads. */}}
 {{- define "weir.watchesWorkloads" -}}
-{{- $isOldImage := regexMatch `^v?0\.[0-8]\.` (.Values.image.tag | default "") -}}
-{{- if and .Values.events.enabled (.Values.events.workloads).enabled (not $isOldImage) }}true{{ end -}}
+{{- if and .Values.events.enabled (.Values.events.workloads).enabled }}true{{ end -}}
 {{- end }}
 
 {{- define "weir.eventSources" -}}

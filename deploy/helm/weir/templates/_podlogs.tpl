@@ -77,14 +77,11 @@ discovery.kubernetes "node_pods" {
     role  = "pod"
     field = "spec.nodeName=" + sys.env("NODE_NAME")
   }
-  {{- /* Images before 0.10.0 do not know this block. */}}
-  {{- if not (regexMatch `^v?0\.[0-9]\.` (.Values.image.tag | default "")) }}
 
   pod_logs {
     read_unknown       = {{ include "weir.choosesPodsByMetadata" . | empty }}
     exclude_namespaces = {{ $logs.excludeNamespaces | default list | toStrings | toJson }}
   }
-  {{- end }}
 }
 
 discovery.relabel "pods" {

@@ -66,7 +66,6 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
     /// <summary>Adds a report unless it is a repeat, and confirms it.</summary>
     public void Add(EvaluationRound round, Member sender, CountReport report)
     {
-        OlderAlerting.Upgrade(report);
         if (nodes.Confirm(round, sender, report) is not { } node) return;
         var skewMs = GetSkewMs(report.ClockMs, round.Now);
         var since = report.SinceMs == 0 ? round.Now

@@ -22,8 +22,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     /// late.</summary>
     private const long LookBackMs = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>The limit on the names that earlier releases gave to a service, in one summary event. Receivers also
-    /// match on these names, and a Kubernetes workload has one for each of its containers.</summary>
+    /// <summary>The limit on the former names of a service, in one summary event. Receivers also match on these names,
+    /// and a Kubernetes workload has one for each of its containers.</summary>
     private const int FormerServicesMax = 32;
 
     private readonly KindState _state = memory.Snapshot.Kinds;

@@ -75,13 +75,7 @@ internal sealed class Evaluator
         var snapshot = _memory.Snapshot;
         if (round.Now - snapshot.DroppedAt < TimeSpan.MillisecondsPerHour) faults.Add(AlertFaults.QueueFull.Create());
         faults.AddRange(snapshot.Nodes.Values.Where(node => node.Status == CountStatus.Outdated)
-            .Select(node => AlertFaults.OlderNode.Create(node.Name)));
-        if (round.Rules.Rules.Exists(rule => rule.IsNew))
-        {
-            faults.AddRange(snapshot.Nodes.Values.Where(NodeRoster.LacksKinds)
-                .Select(node => AlertFaults.ErrorsUnseen.Create(node.Name)));
-        }
-
+            .Select(node => AlertFaults.RulesUnread.Create(node.Name)));
         faults.AddRange(Schedule.Review(round.Settings, round.Now));
         if (round.Settings.Receivers.Count > 0)
         {

@@ -22,8 +22,7 @@ internal static class Incidents
         var taken = new HashSet<ulong>();
         foreach (var alert in ListFired(snapshot).Concat(snapshot.Events))
         {
-            // Replace a duplicate id too. Releases up to 0.11.0 copy the id, an unknown field to them, to the alert's
-            // successor.
+            // Replace a duplicate id too. In a stored snapshot, an alert's successor can have the same id.
             if (alert.Incident == 0 || taken.Contains(alert.Incident))
             {
                 var identity = $"{alert.Key}\n{AlertTracker.GetSeverity(alert)}\n{alert.FiredAt}";

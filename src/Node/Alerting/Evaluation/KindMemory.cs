@@ -10,8 +10,7 @@ namespace Weir.Node.Alerting.Evaluation;
 internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version, string Scope = "")
 {
     /// <summary>Whether the record holds the kinds of errors whose fingerprint differs from their coarser base
-    /// fingerprint (<c>ErrorIdentity.Base</c>). They are stored separately, under the negated version, because a writer
-    /// of 0.5.0 can become the evaluator, and knows only base fingerprints.</summary>
+    /// fingerprint (<c>ErrorIdentity.Base</c>). They are stored separately, under the negated version.</summary>
     public bool IsOfDetails => Version < 0;
 
     public ServiceKey ToDetails() => this with { Version = -Version };

@@ -47,7 +47,7 @@ internal sealed class MissingCounts(
         CountStatus.Unreachable => "unreachable",
         CountStatus.Stopped => "stopped",
         CountStatus.Blocked => "its sources are blocked or lag",
-        CountStatus.Outdated => "its release is too old",
+        CountStatus.Outdated => "its version cannot read a rule",
         _ => "connecting",
     };
 }

@@ -211,7 +211,7 @@ internal sealed class NewErrors(AlertMemory memory)
         var isNew = identity.Kind == identity.Base
             ? Remember(key, identity.Base, readAt)
             : RememberDetails(key.ToDetails(), service.Since, identity.Wording, readAt);
-        // Also remembers the former fingerprint, which hosts and writers of 0.5.0 use.
+        // Also remembers the former fingerprint, under which stored records can know the error.
         if (former != 0) Remember(key, former, readAt);
         return isNew && hasLearned && !(isUpgrading && wasKnown);
     }

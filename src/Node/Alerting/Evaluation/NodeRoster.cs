@@ -4,6 +4,7 @@ using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Node.Alerting.Evaluation;
 
@@ -77,11 +78,6 @@ internal sealed class NodeRoster
     /// zero.</summary>
     public static bool IsMissing(CountingNode node, long now) => node.Status != CountStatus.Current
         && (node.Status != CountStatus.Stopped || now - node.StatusSince < AlertLimits.DoubtMsMax);
-
-    /// <summary>Whether the node counts lines for other rules, but its release is too old for <c>new</c>
-    /// rules.</summary>
-    public static bool LacksKinds(CountingNode node) =>
-        node.LacksKinds && node.Status is not (CountStatus.Stopped or CountStatus.Outdated);
 
     public MissingCounts FindMissing(List<LineCounter> counters, string tenant, long now)
     {
@@ -162,18 +158,16 @@ internal sealed class NodeRoster
         if (round.Rules.Counters.Count == 0) return null;
 
         var node = Register(sender.Id, sender.State.Name, sender.IsWriter, round.Now);
-        node.LacksKinds = !report.ListsKinds;
+        PreviousRelease.AddFlags(node);
         // Detect an upgrade by comparing with all known nodes, because the upgraded host may have a new id.
-        bool IsOlder(CountingNode other) =>
-            (report.ListsDetails && !other.ListsDetails) || other.KindsRevision < report.KindsRevision;
+        bool IsOlder(CountingNode other) => other.KindsRevision < report.KindsRevision;
         if (IsOlder(node) && Nodes.Any(other => other.LastReport != 0 && IsOlder(other))) node.UpgradedAt = round.Now;
         node.KindsRevision = report.KindsRevision;
-        node.ListsDetails = report.ListsDetails;
         var contact = GetContact(sender);
         contact.Digest = report.Digest;
         contact.IsOutdated = report.IsIncomplete;
         contact.AskedAt = round.Now;
-        contact.IsBlocked = report.ClockMs == 0 ? null : report.IsBehind;
+        contact.IsBlocked = report.IsBehind;
         contact.ReadCounters = [.. report.ReadCounters.Where(round.Rules.Counters.ContainsKey)];
         if (!order.AsksReport) contact.InStepSince ??= round.Now;
         if (node.LastReport == report.Id) return null;
@@ -241,7 +235,7 @@ internal sealed class NodeRoster
 
         if (contact.IsOutdated) return CountStatus.Outdated;
         if (!isInStep) return CountStatus.Connecting;
-        if (!(contact.IsBlocked ?? OlderAlerting.ShowsBlockedSources(member.State)))
+        if (!contact.IsBlocked)
             return round.Now - contact.InStepSince >= SettleMs ? CountStatus.Current : CountStatus.Connecting;
         contact.InStepSince = round.Now;
         return CountStatus.Blocked;
@@ -327,8 +321,8 @@ internal sealed class NodeRoster
 
         public bool IsOutdated { get; set; }
 
-        /// <summary>Whether the node's sources are blocked; null if its reports do not include that.</summary>
-        public bool? IsBlocked { get; set; }
+        /// <summary>Whether the node's sources are blocked.</summary>
+        public bool IsBlocked { get; set; }
 
         public HashSet<string> ReadCounters { get; set; } = [];
 

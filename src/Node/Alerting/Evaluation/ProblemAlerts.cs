@@ -22,7 +22,7 @@ internal static class ProblemAlerts
         var least = options.Problems == AlertedProblems.Error ? ProblemLevel.Error : ProblemLevel.Warning;
         var firesAt = DateTimeOffset.FromUnixTimeMilliseconds(round.Now) + options.ProblemsFor;
         var byCode = problems.Where(problem => problem.Level >= least && problem.QuietUntil <= firesAt)
-            .ToLookup(problem => problem.Code.Length > 0 ? problem.Code : ComponentFaults.Unclassified.Code);
+            .ToLookup(problem => problem.Code);
         var codes = byCode.Select(same => same.Key).OrderBy(code => FaultCatalogue.Find(code) is null).Take(CodesMax)
             .Union(memory.Snapshot.Active.Values
                 .Where(alert => alert.Tenant.Length == 0 && !HostCheckKind.IsFinding(alert))

@@ -3,10 +3,9 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Moves the findings of host checks to and from a separate field of the snapshot, which is used on disk and
-/// between writers. Release 0.4.0 preserves that field without reading it; if findings were among the other alerts, it
-/// would send them to receivers that have not asked for them. Findings about units and workloads have another field,
-/// which releases up to 0.8.0 do not read.</summary>
+/// <summary>Moves the findings of host checks to and from their own fields of the snapshot, as it is stored and sent
+/// between writers. Findings about units and workloads are in <c>platform_findings</c>, and the others in
+/// <c>findings</c>.</summary>
 internal static class StoredFindings
 {
     public static void Pack(AlertSnapshot snapshot)

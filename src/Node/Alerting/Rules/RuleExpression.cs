@@ -201,8 +201,7 @@ internal sealed class RuleExpression
         spec.Tenants.Add(Scope.Tenants);
         (spec.Destination, spec.KeepsExample) = (Scope.Destination, Scope.KeepsExample);
         spec.Id = AlertRule.Hash(spec.ToByteString().ToBase64());
-        // Set this after the id is computed, so that the id stays as in 0.5.0. The evaluator then accepts the kinds of
-        // errors that a host of 0.5.0 has found but not yet reported.
+        // Set this after the id is computed, because stored counters and kinds have the id without it.
         spec.ListsDetails = spec.ListsKinds;
         _fingerprints[spec.Id] = AlertRule.Hash(
             normalized, $"{spec.WindowMs} {spec.IsWithout} {string.Join(',', spec.By)}", spec.Destination,

@@ -23,9 +23,6 @@ internal sealed record AlertListing(
     /// <summary>New errors, the oldest first.</summary>
     public IReadOnlyList<AlertRecord> Events { get; init; } = [];
 
-    /// <summary>The names of the nodes that are too old for the <c>new</c> rules; empty without such a rule.</summary>
-    public IReadOnlyList<string> NodesWithoutKinds { get; init; } = [];
-
     /// <summary>The <c>new</c> rules that are in their first hour, and when that ends.</summary>
     public IReadOnlyList<(string Name, long Until)> Learning { get; init; } = [];
 

@@ -250,8 +250,8 @@ internal sealed class AlertMerge
     }
 
     /// <summary>Replaces a list of alerts, keeping the history and those that await a notification. Normally only the
-    /// evaluator drops notifications. The limit here is for an evaluator of an older release, which never takes over
-    /// the other writers' queue.</summary>
+    /// evaluator drops notifications. The limit here is for the case that no evaluator takes over the other writers'
+    /// queue.</summary>
     private void Store(IList<AlertRecord> list, IEnumerable<AlertRecord> oldestFirst, int historyMax, int queuedMax)
     {
         list.Clear();

@@ -171,8 +171,6 @@ internal sealed class AlertState
                 SendsUnitFindings = snapshot.SendsUnitFindings || _settings.HostChecks?.Units == true,
                 WithheldKinds = snapshot.Kinds?.Budgets.Values.Sum(budget => (long)budget.Withheld) ?? 0,
                 Events = [.. snapshot.Events.Select(alert => alert.Clone())],
-                NodesWithoutKinds = [.. snapshot.Nodes.Values
-                    .Where(node => ofKinds.Count > 0 && NodeRoster.LacksKinds(node)).Select(node => node.Name)],
                 Learning = [.. ofKinds
                     .Select(rule => (rule.Name, Until: NewErrors.FindLearningEnd(snapshot.Kinds, rule.Id, now) ?? 0))
                     .Where(one => one.Until > 0)],
@@ -289,7 +287,7 @@ internal sealed class AlertState
     /// writer.</param>
     public void MergeKinds(StoredKinds other, bool isSaved)
     {
-        // ignore a newer format after a downgrade; the kinds are learned again
+        // ignore a format that this version does not know; the kinds are learned again
         if (other.Format > KindMemory.Format) return;
         lock (_gate)
         {

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Expressions.Fingerprints;
+using Weir.Routing.Foundation.Compatibility;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.State;
@@ -160,8 +161,7 @@ internal sealed class CountReporter
     private void Describe(CountReport report, bool isRepeat)
     {
         report.Digest = _counters.Digest;
-        report.ListsKinds = true;
-        report.ListsDetails = true;
+        PreviousRelease.AddFlags(report);
         report.KindsRevision = ErrorFingerprint.Revision;
         report.IsIncomplete = !_isComplete;
         report.IsBehind = _readCounters is not null;

@@ -106,7 +106,7 @@ internal static class DoctorCommand
         }
         catch (AdminRefusalException refusal)
         {
-            // An older node lacks the route, and a caller who may only read must still get the other findings.
+            // A caller who may only read must still get the other findings.
             if (!refusal.IsUnknownRoute)
                 client.Errors.WriteLine(Readable.Line($"weir: the endpoints were not tested: {refusal.Message}"));
             return [];

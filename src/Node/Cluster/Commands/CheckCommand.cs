@@ -48,7 +48,7 @@ internal static class CheckCommand
         catch (AdminRefusalException refused)
         {
             var reason = refused.IsUnknownRoute
-                ? "this command needs a fleet whose writers are newer than 0.6.0; `weir cluster create` starts a fleet"
+                ? "this command needs a fleet of hosts and writers; `weir cluster create` starts a fleet"
                 : refused.Message;
             try
             {

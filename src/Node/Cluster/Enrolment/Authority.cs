@@ -183,8 +183,7 @@ internal sealed class Authority
     {
         var signed = token.Clone();
         signed.Signature = ByteString.Empty;
-        // Named tokens are signed with a separate key, so that a writer of an older release rejects them. Such a writer
-        // would otherwise accept a named token even after its revocation.
+        // Named tokens are signed with a separate key, so that none can pass as an unnamed token after its revocation.
         var key = _secrets[^1].Derive(token.Id.Length > 0 ? "named tokens" : "tokens");
         return HMACSHA256.HashData(key, signed.ToByteArray())[..SignatureBytes];
     }

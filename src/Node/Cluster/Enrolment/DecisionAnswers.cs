@@ -2,8 +2,7 @@ namespace Weir.Node.Cluster.Enrolment;
 
 /// <summary>A host that has joined the cluster.</summary>
 /// <param name="Since">When the host joined, or was revoked.</param>
-/// <param name="Status">alive, stopped, missing, rejected, retired or unknown. Null from a writer of release
-/// 0.2.</param>
+/// <param name="Status">alive, stopped, missing, rejected, retired or unknown.</param>
 /// <param name="BacklogBytes">The compressed size of the backlog at the host's last report.</param>
 /// <param name="HasUndeliveredData">Whether the host has a backlog, or left dead letters, held lines or unread data
 /// behind.</param>
@@ -30,8 +29,7 @@ internal sealed record EnrolledHost(
 internal sealed record HostPage(IReadOnlyList<EnrolledHost> Hosts, int Offset, int Matched);
 
 /// <param name="IsStored">False if the change is in effect, but not in the writer's database yet.</param>
-/// <param name="UnreachedWriters">The names of the writers that have not confirmed the change. Null from a writer of
-/// release 0.11.0 or earlier.</param>
+/// <param name="UnreachedWriters">The names of the writers that have not confirmed the change.</param>
 internal sealed record HostRevoked(
     string Id, string Name, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
 

@@ -19,7 +19,7 @@ internal static class Enroller
     /// <param name="name">The node's display name. An enrolled node keeps its existing name.</param>
     /// <param name="proxy">Null for a direct connection. Writers never use the proxy.</param>
     /// <exception cref="IOException">No writer has accepted the node, or the membership cannot be saved.</exception>
-    /// <returns>The writers' endpoints; none if the writer is older than 0.12.0, or was not asked.</returns>
+    /// <returns>The writers' endpoints; none if the writer is still starting, or was not asked.</returns>
     public static async Task<IReadOnlyList<DirectoryEntry>> EnrolAsync(
         Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel,
         ConfiguredProxy? proxy = null)

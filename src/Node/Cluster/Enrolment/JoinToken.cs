@@ -12,8 +12,7 @@ internal static class JoinToken
 {
     public const string Prefix = "weir1-";
 
-    /// <summary>The version of a writer token after a key rotation. Release 0.2 rejects this version, as it must,
-    /// because it would accept the rotated-out key.</summary>
+    /// <summary>The version of a writer token after a key rotation.</summary>
     public const uint RotatedWriterVersion = 2;
 
     public static string Write(TokenContent token)

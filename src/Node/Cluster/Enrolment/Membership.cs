@@ -17,8 +17,7 @@ internal sealed class Membership
 
     private const uint Version = 1;
 
-    /// <summary>The file version of a writer with a rotated key. Release 0.2 rejects this version, as it must, because
-    /// it would accept the first key.</summary>
+    /// <summary>The file version of a writer with a rotated key.</summary>
     private const uint RotatedVersion = 2;
 
     /// <summary>The maximum number of writer addresses that a node keeps although they are missing from the latest list

@@ -99,10 +99,7 @@ internal sealed class WriterChannel : IDisposable
         catch (RpcException failure)
         {
             cancel.ThrowIfCancellationRequested();
-
-            // A writer of release 0.6.0 does not implement the probe, but its response proves that it is reachable.
-            if (failure.StatusCode != StatusCode.Unimplemented)
-                result.Cause = IsTimeout(failure) ? "timeout" : Describe(failure);
+            result.Cause = IsTimeout(failure) ? "timeout" : Describe(failure);
         }
 
         result.State = result.Cause.Length == 0 && result.Writer.Length > 0 ? PathState.Working : PathState.Failing;

@@ -6,7 +6,7 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The cluster singleton of alerting. The writer on which it lives evaluates the rules and notifies.</summary>
 internal static class AlertSingleton
 {
-    /// <summary>The Akka role of the writers that can run the singleton. Writers of older releases lack it.</summary>
+    /// <summary>The Akka role of the writers that can run the singleton. Every writer has it.</summary>
     public const string Role = "alerts";
 
     /// <param name="ready">Completes when the writer knows its inventory of hosts.</param>

@@ -82,7 +82,6 @@ internal sealed class ConfigRoutes(
                 ? $"token {token.Name}" : $"on {directories.Known.Self.Name}";
             var user = TerminalText.Line(change.User is [_, ..] given ? given : "unknown");
             request.Author = $"{user[..Math.Min(user.Length, UserLengthMax)]} ({via})";
-            if (await TryRejectForOlderWriterAsync(context, request)) return;
             var answer = await SendAsync(request, context.RequestAborted);
             await (answer.Rollout is null
                 ? ErrorResponse.WriteAsync(context, StatusCodes.Status409Conflict, answer.Problem, Suggested)
@@ -140,23 +139,6 @@ internal sealed class ConfigRoutes(
             Apply = new RevisionFiles { Files = { revision.Files } }, TrialMs = trialMs, Controls = controls,
             ConsentMs = change.Yes == false ? trialMs : 0,
         };
-    }
-
-    /// <summary>Rejects a change that a writer of an older release does not support, because any writer can become the
-    /// coordinator.</summary>
-    private async Task<bool> TryRejectForOlderWriterAsync(HttpContext context, ChangeRequest request)
-    {
-        var isControlled = request.Pause || request.Controls is not null;
-        var older = directories.Known.All.Find(one => !one.IsForgotten
-            && (isControlled ? !one.SupportsRolloutControls : request.Apply is not null && !one.SupportsRevisions));
-        if (older is null) return false;
-
-        var forget = CommandCatalogue.ClusterForget.With(older.Id);
-        var problem = $"the writer {older.Name} runs a release that cannot "
-            + (isControlled ? "pause rollouts, choose canaries or tolerate failures" : "store revisions")
-            + $"; upgrade it, or if it is gone for good, run {forget}";
-        await ErrorResponse.WriteAsync(context, StatusCodes.Status409Conflict, problem, forget);
-        return true;
     }
 
     private async Task<ChangeAnswer> SendAsync(ChangeRequest request, CancellationToken cancel)

@@ -17,28 +17,6 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
     private static IEnumerable<SetKey> Keys =>
         Enumerable.Range(0, Decisions.GroupCount).Select(group => new SetKey($"decisions-{group}"));
 
-    /// <summary>Reads every set from all members, without waiting for gossip.</summary>
-    /// <returns>False when this writer has not joined others yet, or one of them did not answer.</returns>
-    public static async Task<bool> TryReadAllAsync(ActorSystem system, Decisions into, CancellationToken cancel)
-    {
-        var cluster = Akka.Cluster.Cluster.Get(system);
-        var up = cluster.State.Members.Where(member => member.Status == Akka.Cluster.MemberStatus.Up).ToList();
-        if (up.Count < 2 || !up.Exists(member => member.UniqueAddress == cluster.SelfUniqueAddress)) return false;
-        try
-        {
-            var replicator = DistributedData.Get(system).Replicator;
-            var answers = await Task.WhenAll(Keys.Select(key => replicator.Ask<object>(
-                Dsl.Get(key, new ReadAll(WriteWithin)), 2 * WriteWithin, cancel)));
-            foreach (var found in answers.OfType<GetSuccess>())
-                foreach (var decision in ((DecisionSet)found.Data).All) into.Merge(decision);
-            return answers.All(answer => answer is GetSuccess or NotFound);
-        }
-        catch (AskTimeoutException)
-        {
-            return false;
-        }
-    }
-
     protected override void PreStart()
     {
         decisions.Changed += Post;

@@ -277,8 +277,7 @@ internal sealed class DecisionJournal(JournalDatabase database, Decisions decisi
     }
 
     /// <summary>Deletes the events that the previous snapshot covers and all older snapshots, but keeps the previous
-    /// snapshot and the later events. The first snapshot thus deletes nothing, so a downgrade to release 0.2, which
-    /// reads only events, stays possible until the second snapshot.</summary>
+    /// snapshot and the later events. The first snapshot thus deletes nothing.</summary>
     private void DeleteUpTo(long previous)
     {
         if (previous == 0) return;

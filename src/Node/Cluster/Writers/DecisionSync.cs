@@ -33,7 +33,7 @@ internal sealed class DecisionSync(
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
     private volatile bool _isLate;
 
-    private enum Reply { None, Self, OlderRelease, Incomplete, Complete }
+    private enum Reply { None, Self, Incomplete, Complete }
 
     /// <summary>Completes when the writer may serve.</summary>
     public Task Ready => _ready.Task;
@@ -123,7 +123,6 @@ internal sealed class DecisionSync(
         List<Reply> replies = [.. await Task.WhenAll(others.Select(address => FetchAsync(address, cancel)))];
         await fetchingKey;
         if (keys.IsLeftOut || start == FirstStart.Done || replies.Contains(Reply.Complete)) return true;
-        if (replies.Contains(Reply.OlderRelease)) return await cluster.TryReadDecisionsAsync(cancel);
         // Start a new cluster only if every known address answers, and no writer has decisions. It is not enough that
         // only this writer itself answers, because the address may be a load balancer with other writers behind it.
         return start == FirstStart.Founding && !replies.Contains(Reply.None)
@@ -149,10 +148,10 @@ internal sealed class DecisionSync(
 
             return reply;
         }
-        catch (RpcException failure)
+        catch (RpcException)
         {
             cancel.ThrowIfCancellationRequested();
-            return failure.StatusCode == StatusCode.Unimplemented ? Reply.OlderRelease : Reply.None;
+            return Reply.None;
         }
     }
 

@@ -112,11 +112,10 @@ internal sealed class KeyRotation(
 
     private async Task<string> FindProblemAsync(KnownWriter writer, CancellationToken cancel)
     {
-        const string Older = "older release";
-        if (writer.Address.Length == 0) return Older; // older writers do not announce their address
+        if (writer.Address.Length == 0) return Unreachable;
         if (await cluster.IntroduceAsync(writer.Address, cancel) is not { } other || other.Id != writer.Id)
             return Unreachable;
-        return other.Key is null ? Older : other.Key.Equals(cluster.Self.Key) ? "" : "different key";
+        return Equals(other.Key, cluster.Self.Key) ? "" : "different key";
     }
 
     private static RotationAnswer Reject(string problem, List<RotationNode>? nodes = null) =>

@@ -30,7 +30,7 @@ internal sealed class RevisionSync(
     public IReadOnlyList<string> Missing => _missing;
 
     private IEnumerable<KnownWriter> Others =>
-        writers.All.Where(one => one is { IsForgotten: false, SupportsRevisions: true } && one.Id != writers.Self.Id);
+        writers.All.Where(one => !one.IsForgotten && one.Id != writers.Self.Id);
 
     private DateTime Deadline => (time.GetUtcNow() + AnswerWithin).UtcDateTime;
 

@@ -6,7 +6,7 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The cluster singleton. The writer on which it lives coordinates the rollouts.</summary>
 internal sealed class RolloutSingleton(RolloutCoordinator coordinator) : UntypedActor
 {
-    /// <summary>The Akka role of the writers that can run the singleton. Writers of older releases lack it.</summary>
+    /// <summary>The Akka role of the writers that can run the singleton. Every writer has it.</summary>
     public const string Role = "rollouts";
 
     public static Props CreateManagerProps(ActorSystem system, RolloutCoordinator coordinator) =>

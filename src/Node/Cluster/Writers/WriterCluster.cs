@@ -114,11 +114,6 @@ internal sealed class WriterCluster(
         }
     }
 
-    /// <summary>Fetches the decisions through Akka Distributed Data, because writers of an older release lack the gRPC
-    /// call for them.</summary>
-    public async Task<bool> TryReadDecisionsAsync(CancellationToken cancel) =>
-        _members.Count > 1 && await DecisionGossip.TryReadAllAsync(_system!, decisions, cancel);
-
     /// <summary>Runs the writer's cluster membership, and leaves the cluster when it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {

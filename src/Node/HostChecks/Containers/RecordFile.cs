@@ -17,7 +17,7 @@ internal sealed class RecordFile(string? folder, string address)
     {
         var record = Load(EngineRecord.Parser, stored => stored.Format == Format);
         if (record is null) return new EngineRecord { Format = Format };
-        // Release 0.9.0 records a successful exit only for the container. Copy it to the service.
+        // A record can have a successful exit only for the container. Copy it to the service.
         foreach (var finished in record.Containers.Values.Where(container => container.ExitReason == "finished"))
         {
             var service = record.FindService(finished.GetServiceKey());

@@ -74,6 +74,11 @@ internal static class ServiceJudge
     public static ServiceVerdict Judge(string? word) =>
         Array.Find(Verdicts, verdict => verdict.Word == word) ?? Verdicts[0];
 
+    /// <returns>The word for the instance's condition. For an unknown condition, the word that its node has
+    /// sent.</returns>
+    public static string GetWord(InstancePart instance) =>
+        Enum.IsDefined(instance.Condition) ? Judge(instance.Condition).Word : instance.ConditionWord;
+
     public static ServiceTrouble GetTrouble(InstancePart instance)
     {
         // An optional container that failed to start is no trouble, because a mistyped `docker run` leaves one behind.

@@ -47,8 +47,8 @@ internal sealed class PromtailStorage(Func<string, string?> variable)
     /// <summary>Returns the folder name for a storage that is not beside its positions file.</summary>
     public static string GetFolderName(string positions) => Name + positions.Replace('/', '-');
 
-    /// <summary>Finds the storage beside a positions file. Each positions file in a folder has its own storage, but
-    /// earlier releases used <c>weir</c> for any of them.</summary>
+    /// <summary>Finds the storage beside a positions file. Each positions file in a folder has its own storage, but an
+    /// existing folder <c>weir</c> can belong to any of them.</summary>
     private static string FindBeside(string folder, string file)
     {
         var (plain, named) = (Path.Combine(folder, Name), Path.Combine(folder, $"{Name}-{file}"));

@@ -37,8 +37,7 @@ internal sealed record DeadLetterContent(
     /// fragment holds at most 1 MiB or a single line.</summary>
     private const int RequestBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>The number of entries before this page. A node of an older version always answers with the first
-    /// page.</summary>
+    /// <summary>The number of entries before this page.</summary>
     public int From { get; init; }
 
     /// <param name="from">The number of entries to skip.</param>

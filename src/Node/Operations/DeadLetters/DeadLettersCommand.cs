@@ -126,13 +126,11 @@ internal static class DeadLettersCommand
         {
             var from = content.Entries.Count;
             var page = await client.GetAsync<DeadLetterContent>($"{path}&from={Readable.Count(from)}", cancel);
-            if (page.From != from) break;
+            if (page.From != from) throw new AdminRefusalException("the node returned another page: upgrade it");
             content = page with { Entries = [.. content.Entries, .. page.Entries], From = 0 };
         }
 
         client.Output.WriteLine(JsonText.Write(content));
-        if (content.Omitted > 0)
-            client.Errors.WriteLine($"weir: {content.Omitted} entries are omitted: the node runs an older version");
         return ExitCodes.Done;
     }
 

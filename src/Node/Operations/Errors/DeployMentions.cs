@@ -5,8 +5,8 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Operations.Errors;
 
 /// <summary>Verifies the claim in the list of errors that an error first appeared after a deploy. The list can miss
-/// earlier occurrences, because it can be limited to some nodes or streams, and nodes of older releases read only part
-/// of their history. So this class reads the whole history of the affected services. Thread-safe.</summary>
+/// earlier occurrences, because it can be limited to some nodes or streams. So this class reads the whole history of
+/// the affected services. Thread-safe.</summary>
 internal sealed class DeployMentions(TimeProvider time)
 {
     private const int VerdictsMax = 10_000;

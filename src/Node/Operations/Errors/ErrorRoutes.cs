@@ -35,8 +35,7 @@ internal sealed class ErrorRoutes(
         var id = asked["id"];
         if (id.Length > 0) order.Filter = AddKind(order.Filter, id);
 
-        // Limit how far back nodes before 0.10.0 read, or they would decode their whole store. Newer nodes ignore this
-        // limit.
+        // Deploys are read from this time on.
         var historyFrom = id.Length > 0 ? 0 : ErrorGrouping.GetComparisonStart(order.From, order.To);
         order.Errors = new GroupErrors { HistoryFrom = historyFrom };
         var silences = new ErrorSilences(listSilences(), time.GetUtcNow().ToUnixTimeMilliseconds());

@@ -29,7 +29,6 @@ internal sealed class FleetErrors(
     private readonly LineIdentities _identities = new();
     private long _unlisted;
     private long _latestStart; // the oldest line's time in the store with the shortest history
-    private bool _hasUnreadHistory;
 
     /// <summary>Reads the deploys since a time in Unix milliseconds. Null if the caller may not see
     /// containers.</summary>
@@ -84,14 +83,11 @@ internal sealed class FleetErrors(
         var part = answer.Errors!;
         _unlisted += part.Unlisted;
         if (part.Oldest < Order.To) _latestStart = Math.Max(_latestStart, part.Oldest);
-        var historyFrom = part.HasWholeHistory ? 0 : Order.Errors.HistoryFrom;
-        _hasUnreadHistory |= part.Oldest < historyFrom;
         // A node that ran out of time has not read its oldest lines.
-        var readFrom = answer.Problem is { Length: > 0 } ? long.MaxValue : Math.Max(part.Oldest, historyFrom);
+        var readFrom = answer.Problem is { Length: > 0 } ? long.MaxValue : part.Oldest;
         var history = answer.History?.IsValid() == true ? answer.History : null;
         foreach (var kind in part.Kinds)
         {
-            kind.DisplayName ??= NameOlder(kind);
             if (!_kinds.TryGetValue(kind.Key, out var merged))
             {
                 if (_kinds.Count >= KindsMax)
@@ -112,11 +108,6 @@ internal sealed class FleetErrors(
             Merge(merged.Kind, kind, node);
         }
     }
-
-    /// <summary>Derives the display name for a node of 0.9.0, which sends the first entry's pod but no
-    /// workload.</summary>
-    private static string NameOlder(ErrorKind kind) =>
-        PodNames.FindWorkload(kind.FirstOrigin?.Pod ?? "", kind.FirstOrigin?.Host ?? "") ?? kind.Service;
 
     /// <summary>Merges the kinds whose messages differ only in variable data. A single node cannot do this, because it
     /// has seen only some of the variants.</summary>
@@ -146,9 +137,9 @@ internal sealed class FleetErrors(
     }
 
     /// <summary>Handles the kinds that match the requested error id only indirectly: through their family, a broader
-    /// group of similar errors, or through the id that an earlier release gave them. They are merged like other kinds.
-    /// But if a request for details also finds a kind with exactly that id in the same tenant, they are left out, so
-    /// that the details agree with that kind's row in the list.</summary>
+    /// group of similar errors, or through their former id. They are merged like other kinds. But if a request for
+    /// details also finds a kind with exactly that id in the same tenant, they are left out, so that the details agree
+    /// with that kind's row in the list.</summary>
     private void MergeRelated(bool showsDetails)
     {
         var tenantsWithKind = _kinds.Keys.Where(key => !key.IsRelated).Select(key => key.Tenant).ToHashSet();
@@ -164,8 +155,8 @@ internal sealed class FleetErrors(
         if (hasOmitted) Notes.Add("A search for this id also finds similar kinds, which are not counted here.");
     }
 
-    /// <summary>Fills in the scope (the Compose project or Kubernetes namespace) of kinds that have none, such as those
-    /// from an older node, if all other kinds of the same service that have a scope agree on it.</summary>
+    /// <summary>Fills in the scope (the Compose project or Kubernetes namespace) of kinds that have none, if all other
+    /// kinds of the same service that have a scope agree on it.</summary>
     private void MergeUnscoped()
     {
         foreach (var rows in _kinds.Values.ToLookup(row => (row.Kind.Tenant, row.Kind.Service)))
@@ -263,10 +254,8 @@ internal sealed class FleetErrors(
     {
         if (HasStored)
         {
-            Notes.Add(!_hasUnreadHistory
-                ? $"The oldest stored line is from {Format(Oldest)}, so an error can be older than its first time."
-                : $"Nodes of an older release have not read the lines before {Format(Order.Errors.HistoryFrom)}. "
-                    + $"{NoteCommands.ShowError} finds the first time in all stored lines.");
+            Notes.Add(
+                $"The oldest stored line is from {Format(Oldest)}, so an error can be older than its first time.");
             if (_latestStart - Math.Max(Oldest, Order.From) > ErrorGrouping.GetStep(Order.From, Order.To))
                 Notes.Add($"The stored lines of some nodes begin as late as {Format(_latestStart)}.");
         }

@@ -13,7 +13,6 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="HiddenLines">Lines that were not found, but are so old that Loki shows them only after it has flushed
 /// them.</param>
 /// <param name="AskAgainAt">When all hidden lines will be visible. Null if there are none.</param>
-/// <param name="OlderNodes">The number of older nodes, which do not report lines dated before the period.</param>
 /// <param name="OverdueLines">Lines that were not compared because the time ran out.</param>
 /// <param name="CountedLines">Lines that were compared only by count, not by timestamp. Null if unknown.</param>
 /// <param name="OpenLines">Lines that were not compared because they cannot be distinguished from lines read
@@ -23,7 +22,7 @@ namespace Weir.Node.Operations.Ledger;
 internal sealed record AuditAnswer(
     DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
     IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null,
-    int OlderNodes = 0, long OverdueLines = 0, long? CountedLines = null, long OpenLines = 0, long SharedLines = 0)
+    long OverdueLines = 0, long? CountedLines = null, long OpenLines = 0, long SharedLines = 0)
 {
     /// <summary>The entries of <see cref="Problems"/> that each name one absent node.</summary>
     public IReadOnlyList<string> Absences { get => field ?? []; init; }
@@ -61,7 +60,7 @@ internal sealed record AuditAnswer(
     }
 
     /// <summary>Whether all selected lines of the period were compared.</summary>
-    public bool IsComplete() => Problems.Count == 0 && DepartedLines + OpenLines + SharedLines + OlderNodes == 0;
+    public bool IsComplete() => Problems.Count == 0 && DepartedLines + OpenLines + SharedLines == 0;
 
     private static AuditAnswer SeparateHidden(AuditAnswer answer)
     {

@@ -119,8 +119,6 @@ internal static class AuditCommand
                 + "delivered. They can hide differences in streams that several hosts share.");
         }
 
-        if (answer.OlderNodes > 0)
-            screen.WriteLine($"Not audited: any lines dated before {answer.Since:u} from nodes of 0.6.0 or earlier.");
         if (answer.SharedLines > 0)
         {
             screen.WriteLine($"Not compared: {Readable.Count(answer.SharedLines)} lines in streams that also have "

@@ -49,7 +49,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var now = time.GetUtcNow();
         try
         {
-            if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // match all, in a form that older nodes accept
+            if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // match all
             if (LogFilter.Parse(selector).ReadsText)
                 throw new LogQlException(selector, 0, "an audit compares whole streams: use labels, such as app=shop");
         }
@@ -141,14 +141,14 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             select AuditTenantAsync([.. stored], stored.Key.Endpoint));
 
         // List the absent nodes again, because a node can stop while the audit runs.
-        problems.AddRange([.. nodes.Errors, .. ListAbsent(since), .. ListUncounted(counts, to)]);
+        problems.AddRange([.. nodes.Errors, .. ListAbsent(since), .. ListOutdated(), .. ListUncounted(counts, to)]);
         problems.AddRange(results.SelectMany(lane => lane.Problems));
         var streams = counts.Hours.DistinctBy(key => key with { Hour = 0 }).Count();
         if (streams == 0 && problems.Count == 0)
             problems.Add($"no running node has sent lines that match {selector} since {since:u}; OTLP is not audited");
         var answer = AuditAnswer.Create(since, now, [.. results.Select(lane => lane.Result)], problems) with
         {
-            Streams = streams, DepartedLines = departed, OlderNodes = counts.Nodes.Count(node => !node.CoversLateLines),
+            Streams = streams, DepartedLines = departed,
             Absences = [.. DescribeAbsences().Intersect(problems)],
         };
         await UpdateStatusAsync(run, answer, ledger, nodes, cancel);
@@ -220,6 +220,10 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
     private List<string> ListAbsent(DateTimeOffset since) =>
         [.. DescribeAbsences(), .. AuditGaps.Describe(cluster.Members, Writers?.All ?? [], since)];
+
+    private IEnumerable<string> ListOutdated() => cluster.Members.All
+        .Where(member => member.IsLive && member.NeedsUpgrade)
+        .Select(member => $"node {member.State.Name} needs an upgrade, so its counts may be incomplete");
 
     private IEnumerable<string> DescribeAbsences() =>
         cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster) : [];

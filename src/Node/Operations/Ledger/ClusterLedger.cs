@@ -17,8 +17,8 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Doubtful">Writer counts that another node may have recorded too.</param>
 /// <param name="EmptyShards">The number of the node's shards that are empty, by destination. Null if it was not
 /// requested.</param>
-/// <param name="Began">When the node began to count. An older node leaves the default value.</param>
-/// <param name="Writers">The names of the writers that the node knows, by id. Null from an older node.</param>
+/// <param name="Began">When the node began to count.</param>
+/// <param name="Writers">The names of the writers that the node knows, by id.</param>
 internal sealed record LedgerPart(
     DateTimeOffset Since, IReadOnlyList<LedgerBalance> Agent, IReadOnlyList<LedgerBalance> Writer,
     IReadOnlyList<DoubtfulRow> Doubtful, IReadOnlyDictionary<string, int>? EmptyShards,

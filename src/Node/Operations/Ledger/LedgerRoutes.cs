@@ -10,8 +10,8 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Total">The total of lines.</param>
 /// <param name="Samples">The total of samples; null where there are none.</param>
 /// <param name="Missing">Messages that say which hours and nodes are not counted, and why.</param>
-/// <param name="Departed">As in <see cref="WholeLedger"/>; null from an older node.</param>
-/// <param name="Signals">Totals by signal. Null from an older node, as is <paramref name="Reads"/>.</param>
+/// <param name="Departed">As in <see cref="WholeLedger"/>.</param>
+/// <param name="Signals">Totals by signal.</param>
 internal sealed record LedgerAnswer(
     DateTimeOffset Since, DateTimeOffset Until, LedgerGrouping By, IReadOnlyList<LedgerBalance> Rows,
     LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing,

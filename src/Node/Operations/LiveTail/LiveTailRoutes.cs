@@ -43,7 +43,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             return;
         }
 
-        if (string.IsNullOrWhiteSpace(query)) query = "{}"; // match all, in a form that older nodes accept
+        if (string.IsNullOrWhiteSpace(query)) query = "{}"; // match all
         var rate = context.Request.Query["lines_per_second"].ToString();
         var linesPerSecond = 0;
         if (rate.Length > 0 && !(int.TryParse(rate, NumberStyles.None, CultureInfo.InvariantCulture, out linesPerSecond)
@@ -113,13 +113,10 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             cluster.Members, context.Features.Get<TenantScope>()?.Tenants,
             isLimited: context.Features.Get<TenantScope>() is not null);
         var names = roster.Names;
-        var filter = LogFilter.ParseTail(feed.Query);
-        var entries = feed.ReadsEntries ? new Entries(new OlderNodeEntries(filter), new LiveExceptions()) : null;
+        var exceptions = feed.ReadsEntries ? new LiveExceptions() : null;
         var identities = new LineIdentities();
         buffer.Write(": lines follow\n\n"u8);
         WriteAbsences(buffer, roster);
-        if (OlderNodeNames.FindNote(filter, roster.Running.Select(node => node.State.Version)) is { } note)
-            WriteEvent(buffer, "note", json => json.WriteString("text", note));
         while (true)
         {
             await context.Response.Body.WriteAsync(buffer.WrittenMemory, cancel);
@@ -128,7 +125,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             var piece = await feed.TakeAsync(CommentEvery, time, cancel);
             if (piece is null) buffer.Write(": no lines\n\n"u8);
             else if (piece.Refused.Length == 0 || refused.Add(piece.Node))
-                Write(buffer, piece, names.Of(piece.Node), entries, identities);
+                Write(buffer, piece, names.Of(piece.Node), exceptions, identities);
         }
     }
 
@@ -148,10 +145,10 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
     }
 
     private void Write(
-        ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, Entries? entries, LineIdentities identities)
+        ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, LiveExceptions? exceptions,
+        LineIdentities identities)
     {
-        for (var i = 0; i < piece.Lines.Count; i++) Add("line", json => Write(json, piece, i, entries, identities));
-        if (piece.Lost > 0) entries?.Older.Reset();
+        for (var i = 0; i < piece.Lines.Count; i++) Add("line", json => Write(json, piece, i, exceptions, identities));
         if (piece.Lost > 0) Add("lost", json => json.WriteNumber("lines", piece.Lost));
         if (piece.Refused.Length > 0) Add("refused", json => json.WriteString("reason", piece.Refused));
 
@@ -163,8 +160,9 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         });
     }
 
-    /// <param name="entries">Null unless the reader wants entries.</param>
-    private void Write(Utf8JsonWriter json, TailPiece piece, int index, Entries? entries, LineIdentities names)
+    /// <param name="exceptions">Null unless the reader wants entries.</param>
+    private void Write(
+        Utf8JsonWriter json, TailPiece piece, int index, LiveExceptions? exceptions, LineIdentities names)
     {
         var line = piece.Lines[index];
         json.WriteString("destination", line.Destination);
@@ -180,19 +178,17 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         json.WriteString("service", ServiceName.Of(stream));
         Write(json, names.Get(stream, line.Pod));
         json.WriteString("source", StreamOrigin.GetSource(stream));
-        json.WriteString("level", line.Level.Length > 0
-            ? line.Level : LineLevels.NameOf(LineLevels.OfStream(stream) ?? LineLevels.OfText(line.Line.Span)));
+        json.WriteString("level", line.Level);
         // Decode the bytes first, because a line may not be valid UTF-8.
         json.WriteString("line", Encoding.UTF8.GetString(line.Line.Span));
         if (line.Cut > 0) json.WriteNumber("cut_bytes", line.Cut);
-        if (entries is null) return;
-        var id = line.Entry != 0 ? line.Entry : entries.Older.Add(piece.Node, line, stream);
-        json.WriteString("entry", EntrySource.FormatId(id));
+        if (exceptions is null) return;
+        json.WriteString("entry", EntrySource.FormatId(line.Entry));
         if (line.IsContext) json.WriteBoolean("is_context", true);
 
-        var key = new LiveExceptions.Key(piece.Node, line.Destination, line.Tenant, id);
-        entries.Exceptions.Add(key, line.Line.Span);
-        var exception = IsContinued(piece, index) ? null : entries.Exceptions.Find(key);
+        var key = new LiveExceptions.Key(piece.Node, line.Destination, line.Tenant, line.Entry);
+        exceptions.Add(key, line.Line.Span);
+        var exception = IsContinued(piece, index) ? null : exceptions.Find(key);
         if (exception is not null) json.WriteString("exception", exception);
     }
 
@@ -203,7 +199,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         if (index + 1 == piece.Lines.Count) return false;
         var line = piece.Lines[index];
         var next = piece.Lines[index + 1];
-        return line.Entry != 0 && next.Entry == line.Entry && next.Destination == line.Destination;
+        return next.Entry == line.Entry && next.Destination == line.Destination;
     }
 
     private static void Write(Utf8JsonWriter json, LineIdentity identity)
@@ -227,7 +223,4 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
 
         buffer.Write("\n\n"u8);
     }
-
-    /// <summary>The state of a tail that reads entries.</summary>
-    private sealed record Entries(OlderNodeEntries Older, LiveExceptions Exceptions);
 }

@@ -81,7 +81,6 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
     /// <returns>Why the tail has ended.</returns>
     private async Task<string> ReadAsync(Stream tail, CancellationToken cancel)
     {
-        NodeNames? names = null;
         using var reader = new StreamReader(tail);
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         for (var name = ""; ;)
@@ -104,19 +103,11 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
             if (text.StartsWith("event: ", StringComparison.Ordinal)) name = text["event: ".Length..];
             _isEvicted = name == "evicted";
             if (_isEvicted) return "the node has too many open tails, and ended the oldest to make room";
-            var isKnown = name is "line" or "lost" or "refused" or "note";
+            var isKnown = name is "line" or "lost" or "refused";
             if (!isKnown || !text.StartsWith("data: ", StringComparison.Ordinal)) continue;
             using var document = JsonDocument.Parse(text.AsMemory("data: ".Length));
             var data = document.RootElement;
-            if (name == "note")
-            {
-                Say(data.GetProperty("text").ToString());
-                continue;
-            }
-
-            // Look up the node's name if the event has only its id, as from an older node.
-            var node = data.TryGetProperty("node_name", out var named) ? named.ToString()
-                : (names ??= await client.GetNamesAsync(cancel)).Of(data.GetProperty("node").GetString() ?? "");
+            var node = data.GetProperty("node_name").ToString();
             if (name == "line") take(data, node);
             else if (name == "refused") Say($"cannot tail node {node}: {data.GetProperty("reason")}");
             else Say($"{data.GetProperty("lines")} lines of node {node} were not shown: too many at once");

@@ -42,9 +42,7 @@ internal static class ReloadCommand
             using var components = JsonDocument.Parse(await client.GetTextAsync("/api/v1/components", cancel));
             foreach (var component in components.RootElement.EnumerateArray())
             {
-                // Releases up to 0.3.0 have no fault codes.
-                if (!component.GetProperty("health").TryGetProperty("faults", out var faults)) continue;
-                foreach (var fault in faults.EnumerateArray())
+                foreach (var fault in component.GetProperty("health").GetProperty("faults").EnumerateArray())
                 {
                     if (!ClosedPortCodes.Contains(fault.GetProperty("code").ToString())) continue;
                     var text = $"{fault.GetProperty("cause")}; {fault.GetProperty("remedy")}";

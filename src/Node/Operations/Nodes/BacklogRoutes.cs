@@ -50,11 +50,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     {
         routes.MapPost("/api/v1/lanes/{id}/discard", context => HandleAsync(context, DiscardAsync));
         routes.MapPost("/api/v1/lanes/{id}/move", context => HandleAsync(context, MoveAsync));
-        // A separate route, because release 0.3.0 would ignore a new parameter of /move and move the backlog to another
-        // endpoint.
         routes.MapPost("/api/v1/lanes/{id}/tenant", context => HandleAsync(context, MoveTenantAsync));
-        // A separate route, because release 0.5.0 would ignore a new parameter of /discard and discard a whole orphaned
-        // lane.
         routes.MapPost("/api/v1/lanes/{id}/discard-streams", context => HandleAsync(context, DiscardStreamsAsync));
     }
 
@@ -88,8 +84,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             return;
         }
 
-        bool IsSupported(NodeState node) => used is null || node.AppliesPolicies;
-        var (done, errors) = await AskAsync<LaneDiscardAnswer>(parts, IsSupported, key => new Request
+        var (done, errors) = await AskAsync<LaneDiscardAnswer>(parts, key => new Request
         {
             DiscardLane = new DiscardLane
             {
@@ -119,7 +114,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
 
         var isPreview = query.ContainsKey("preview") && query["preview"] != "false";
         chosen.RemoveAll(part => part.BacklogFragments == 0);
-        var (done, errors) = await AskAsync<StreamDiscardResult>(chosen, one => one.DiscardsStreams, key => new Request
+        var (done, errors) = await AskAsync<StreamDiscardResult>(chosen, key => new Request
         {
             DiscardStreams = new() { Lane = LanePauses.IdOf(key), Selector = selector, IsPreview = isPreview },
         }, context.RequestAborted);
@@ -160,7 +155,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
         var isAll = context.Request.Query["all_tenants"] == "true";
         var sources = parts.Select(part => (part.Destination, part.Endpoint)).ToHashSet();
         if (isAll) parts = [.. view.Lanes.Where(one => sources.Contains((one.Destination, one.Endpoint)))];
-        var (done, errors) = await AskAsync<LaneMoveAnswer>(parts, node => node.AppliesPolicies, key =>
+        var (done, errors) = await AskAsync<LaneMoveAnswer>(parts, key =>
         {
             var move = new MoveLane { Destination = key.Destination, From = key.Endpoint, To = target.Hidden };
             if (!isAll) move.Tenant = key.Tenant;
@@ -196,7 +191,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             return;
         }
 
-        var (done, errors) = await AskAsync<TenantMoveResult>(parts, node => node.MovesTenants, key => new Request
+        var (done, errors) = await AskAsync<TenantMoveResult>(parts, key => new Request
         {
             MoveTenant = new MoveTenant
             {
@@ -208,16 +203,14 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             context, new TenantMoved(id, to, done.Sum(one => one.Entries), done.Exists(one => one.HasMore), errors));
     }
 
-    /// <param name="isSupported">Whether a node's release supports the request.</param>
     private async Task<(List<T> Done, List<string> Errors)> AskAsync<T>(
-        List<LaneView> parts, Func<NodeState, bool> isSupported, Func<LaneKey, Request> create,
-        CancellationToken cancel)
+        List<LaneView> parts, Func<LaneKey, Request> create, CancellationToken cancel)
     {
-        var older = cluster.Members.All.Where(member => !isSupported(member.State))
+        var outdated = cluster.Members.All.Where(member => member.NeedsUpgrade)
             .ToDictionary(member => member.Id, member => member.State.Name);
         var answers = await Task.WhenAll(parts.Select(part => (part.Node, Request: create(part.Key))).Distinct()
-            .Select(async one => older.TryGetValue(one.Node, out var name)
-                ? new NodeAnswer($"node {name} runs an older release: upgrade it, and repeat the command", default)
+            .Select(async one => outdated.TryGetValue(one.Node, out var name)
+                ? new NodeAnswer($"node {name} needs an upgrade: upgrade it, and repeat the command", default)
                 : await cluster.Requests.AskAsync(one.Node, one.Request, cancel)));
         return ([.. answers.Where(answer => !answer.IsError).Select(answer => NodeAnswers.Read<T>(answer))],
             [.. answers.Where(answer => answer.IsError).Select(answer => answer.Error)]);

@@ -12,8 +12,8 @@ namespace Weir.Node.Operations.Nodes;
 /// <param name="Error">Empty if the request to the writer succeeded.</param>
 internal sealed record WriterRebalanced(string Node, int GivenBack, string Error);
 
-/// <param name="UnreachedWriters">The names of the writers that may be running but are unreachable from this node. Null
-/// from a node of release 0.11.0 or earlier.</param>
+/// <param name="UnreachedWriters">The names of the writers that may be running but are unreachable from this
+/// node.</param>
 internal sealed record LanePaused(string Lane, bool IsPaused, IReadOnlyList<string>? UnreachedWriters = null);
 
 /// <summary>The response to a lane's <c>retry</c> or <c>accept</c> request.</summary>

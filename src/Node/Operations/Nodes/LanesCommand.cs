@@ -151,8 +151,7 @@ internal static class LanesCommand
             }
 
             var onlySetAside = parsed.GetValue(setAside);
-            // Check first that streams are set aside. A node of release 0.3 would ignore the option and discard a whole
-            // orphaned lane.
+            // Check that streams are set aside before asking for confirmation.
             if (onlySetAside && !(await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token)).Lanes
                 .Any(one => one.Id == lane && one.Partition < 0))
                 throw CreateRefusal(client, $"lane {lane} has no streams that are set aside");

@@ -147,7 +147,7 @@ internal static class NodesCommand
     }
 
     /// <summary>Prints the problems of each live node in full, without truncation.</summary>
-    public static void PrintTroubles(IReadOnlyList<MemberView> members, Screen screen)
+    private static void PrintTroubles(IReadOnlyList<MemberView> members, Screen screen)
     {
         var names = AdminClient.NamesOf(members);
         var troubles = members.Where(IsLive).OrderBy(member => names.Of(member.Id), StringComparer.Ordinal)
@@ -199,12 +199,7 @@ internal static class NodesCommand
 
     private static IEnumerable<Cell> TroublesOf(MemberView member, SuggestedCommand listAll)
     {
-        if (member.Spool is { IsHealthy: false } spool)
-        {
-            // An older node does not report the cause.
-            yield return new Cell($"spool: {(spool.Trouble.Length > 0 ? spool.Trouble : "blocked")}", Tone.Bad);
-        }
-
+        if (member.Spool is { IsHealthy: false } spool) yield return new Cell($"spool: {spool.Trouble}", Tone.Bad);
         foreach (var component in member.Unhealthy) yield return new Cell(component, Tone.Bad);
         if (member.UnhealthyMore > 0)
             yield return new Cell($"and {member.UnhealthyMore} more: {listAll} lists all", Tone.Bad);

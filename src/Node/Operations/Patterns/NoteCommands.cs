@@ -7,7 +7,6 @@ internal static class NoteCommands
 {
     public static readonly SuggestedCommand LivePatterns = CommandCatalogue.Patterns.With("--live");
     public static readonly SuggestedCommand LiveErrors = CommandCatalogue.Errors.With("--live");
-    public static readonly SuggestedCommand ShowError = CommandCatalogue.Errors.With("ID");
 
-    public static readonly IReadOnlyList<SuggestedCommand> All = [LivePatterns, LiveErrors, ShowError];
+    public static readonly IReadOnlyList<SuggestedCommand> All = [LivePatterns, LiveErrors];
 }

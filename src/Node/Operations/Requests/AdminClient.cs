@@ -8,7 +8,6 @@ using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
@@ -18,7 +17,7 @@ namespace Weir.Node.Operations.Requests;
 /// <summary>A request to the node failed. The message is meant for the operator.</summary>
 internal sealed class AdminRefusalException(string message) : Exception(message)
 {
-    /// <summary>The node does not know the route, as when it runs an older version.</summary>
+    /// <summary>The node does not know the route.</summary>
     public bool IsUnknownRoute { get; init; }
 
     /// <summary>The status was 5xx, as from a proxy while the node restarts.</summary>
@@ -68,19 +67,6 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         };
     }
 
-    /// <returns>Null if the node is too old to have an overview.</returns>
-    public async Task<ClusterOverview?> FindOverviewAsync(CancellationToken cancel)
-    {
-        try
-        {
-            return await GetOverviewAsync(cancel);
-        }
-        catch (AdminRefusalException refused) when (refused.IsUnknownRoute)
-        {
-            return null;
-        }
-    }
-
     /// <exception cref="AdminRefusalException">The node rejected the request.</exception>
     public async Task<string> GetTextAsync(string path, CancellationToken cancel)
     {
@@ -111,7 +97,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     public async Task<NodeNames> GetNamesAsync(CancellationToken cancel) =>
         NamesOf(await GetAsync<List<MemberView>>("/api/v1/nodes", cancel));
 
-    /// <summary>The API path of a node's details. It uses the id, as older nodes know only ids.</summary>
+    /// <summary>The API path of a node's details.</summary>
     /// <param name="node">The node's name or id.</param>
     public static string PathOf(string node, NodeNames names) =>
         $"/api/v1/nodes/{Uri.EscapeDataString(names.Find(node) is [var id] ? id : node)}";
@@ -180,7 +166,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             // unchanged, because it names commands only to describe what a token may do.
             if (answer.StatusCode != HttpStatusCode.Forbidden)
             {
-                var commands = ErrorResponse.FindCommands(answer) ?? OlderResponses.ListCommands(text);
+                var commands = ErrorResponse.FindCommands(answer) ?? SuggestedCommand.FindAll(text);
                 text = screen.Caller.AddTo(text, commands);
             }
 
@@ -221,7 +207,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         try
         {
             var body = await answer.Content.ReadAsByteArrayAsync(cancel);
-            return (T)OlderAnswers.Complete(JsonText.Read<T>(body, json)!);
+            return JsonText.Read<T>(body, json)!;
         }
         catch (JsonException other)
         {

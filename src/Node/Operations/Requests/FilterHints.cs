@@ -13,8 +13,7 @@ internal sealed record KnownLabels(IReadOnlyList<KnownLabel> Labels);
 /// <summary>The part of a search result that hints need.</summary>
 internal sealed record MatchingLines(IReadOnlyList<MatchingLine> Lines);
 
-/// <summary>Prints suggested corrections for a filter. The command runs <see cref="FilterAdviser"/> itself, so that
-/// hints also work with older nodes.</summary>
+/// <summary>Prints suggested corrections for a filter. The command runs <see cref="FilterAdviser"/> itself.</summary>
 internal static class FilterHints
 {
     public const string ServicesPath = "/api/v1/services/status";

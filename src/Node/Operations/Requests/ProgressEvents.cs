@@ -42,8 +42,6 @@ internal static class ProgressEvents
         var name = "";
         while (await events.ReadLineAsync(cancel) is { } line)
         {
-            // An older node ignores progress=true, and sends the report as plain JSON.
-            if (line.StartsWith('{')) return Encoding.UTF8.GetBytes(line + await events.ReadToEndAsync(cancel));
             if (line.StartsWith(EventPrefix, StringComparison.Ordinal)) name = line[EventPrefix.Length..];
             if (!line.StartsWith(DataPrefix, StringComparison.Ordinal)) continue;
             var json = Encoding.UTF8.GetBytes(line[DataPrefix.Length..]);

@@ -54,8 +54,7 @@ internal sealed class EntrySearch(FleetSearch fleet, SearchLines search, TimePro
             var hasMore = found.IsFull || outcome != Outcome.Complete;
             neighbours.Missing.UnionWith(reach.Missing);
             if (!hasMore || outcome == Outcome.Full || _entries.Count == search.Limit || round == RoundsMax
-                || _lastMatch == before || neighbours.IsExhausted
-                || time.GetElapsedTime(started) > SearchLimits.TimeMax / 4)
+                || _lastMatch == before || time.GetElapsedTime(started) > SearchLimits.TimeMax / 4)
                 return Describe(hasMore, reach with { Missing = [.. neighbours.Missing] });
 
             // Continue from the last match's timestamp inclusively, because more matches may share it.

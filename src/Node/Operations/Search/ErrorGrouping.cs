@@ -7,6 +7,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Fingerprints;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Node.Operations.Search;
 
@@ -20,19 +21,20 @@ internal sealed class ErrorKind
 
     public string Id { get; set; } = "";
 
-    /// <summary>The id that release 0.5.0 gives to these entries. Null if they have several such ids.</summary>
+    /// <summary>The id that these entries have by their former fingerprint. Null if they have several such
+    /// ids.</summary>
     public string? BaseId { get; set; }
 
-    /// <summary>The id that release 0.6.0 gives to one of the entries. Null if merged kinds have different
+    /// <summary>The id that one of the entries has by its former kind. Null if merged kinds have different
     /// ones.</summary>
     public string? FormerId { get; set; }
 
-    /// <summary>The service name that releases up to 0.8.0 used for these entries, or null if it is unchanged. See
+    /// <summary>The former service name of these entries, or null if it is unchanged. See
     /// <see cref="ServiceName.FindFormer"/>.</summary>
     public string? FormerService { get; set; }
 
-    /// <summary>The name that earlier releases gave to the Kubernetes workload of the latest entry. Null outside
-    /// Kubernetes, or if the name is unchanged. See <see cref="ServiceIdentity.FindFormerWorkload"/>.</summary>
+    /// <summary>The former name of the Kubernetes workload of the latest entry. Null outside Kubernetes, or if the name
+    /// is unchanged. See <see cref="ServiceIdentity.FindFormerWorkload"/>.</summary>
     public string? FormerWorkload { get; set; }
 
     /// <summary>The message's words, from <see cref="Wording.Format"/>. Null if the kind must not be merged with
@@ -49,14 +51,14 @@ internal sealed class ErrorKind
     /// <summary>The service name from which <see cref="Id"/> is computed.</summary>
     public string Service { get; set; } = "";
 
-    /// <summary>The workload's name, or else <see cref="Service"/>. Null from a node before 0.10.0.</summary>
+    /// <summary>The workload's name, or else <see cref="Service"/>.</summary>
     public string? DisplayName { get; set; }
 
-    /// <summary>The service's Compose project or namespace. Null if unknown, and from a node before 0.9.0.</summary>
+    /// <summary>The service's Compose project or namespace. Null if unknown.</summary>
     public ServiceScope? Scope { get; set; }
 
-    /// <summary>Whether the id in the filter's <c>error_kind=ID</c> is not this kind's own, and matches only as the id
-    /// from an earlier release, or as the id of its family, a broader group of similar errors.</summary>
+    /// <summary>Whether the id in the filter's <c>error_kind=ID</c> is not this kind's own, and matches only as its
+    /// former id, or as the id of its family, a broader group of similar errors.</summary>
     public bool IsRelated { get; set; }
 
     public string Title { get; set; } = "";
@@ -80,7 +82,7 @@ internal sealed class ErrorKind
     /// <summary>The time of the first entry, in Unix nanoseconds. <see cref="Last"/> has the same unit.</summary>
     public long First { get; set; } = long.MaxValue;
 
-    /// <summary>Where the first entry was written. Null from a node of 0.7.0.</summary>
+    /// <summary>Where the first entry was written.</summary>
     public ErrorOrigin? FirstOrigin { get; set; }
 
     public long Last { get; set; }
@@ -157,17 +159,14 @@ internal readonly record struct ErrorKey(string Tenant, string? Scope, string? D
 
 /// <summary>The labels of an entry that determine which deploys concern it. A missing label is an empty
 /// string.</summary>
-/// <param name="Pod">Null outside Kubernetes, and from a node before 0.9.0.</param>
+/// <param name="Pod">Null outside Kubernetes.</param>
 internal sealed record ErrorOrigin(string Host, string Project, string Container, string? Pod = null);
 
 /// <summary>The errors of one node.</summary>
 /// <param name="Unlisted">The number of entries in the period whose kinds were omitted because of a limit.</param>
 /// <param name="Oldest">The time of the tenant's oldest stored line, in Unix nanoseconds.</param>
 /// <param name="IsCopy">Whether the store has a copy of every line that the node sends.</param>
-/// <param name="HasWholeHistory">False from a node before 0.10.0, which reads only the history that was requested.
-/// </param>
-internal sealed record ErrorPart(
-    IReadOnlyList<ErrorKind> Kinds, long Unlisted, long Oldest, bool IsCopy, bool HasWholeHistory = false);
+internal sealed record ErrorPart(IReadOnlyList<ErrorKind> Kinds, long Unlisted, long Oldest, bool IsCopy) : ErrorFlags;
 
 /// <summary>Counts the errors of one node by kind, for a <see cref="GroupErrors"/> request. Not thread-safe.</summary>
 internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
@@ -308,7 +307,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         }
 
         var unlisted = _unlisted + _kinds.Values.Sum(kind => kind.Count) - listed.Sum(kind => kind.Count);
-        return new ErrorPart(listed, unlisted, oldest, isCopy, HasWholeHistory: true);
+        return new ErrorPart(listed, unlisted, oldest, isCopy);
     }
 
     private static List<ErrorKind> ListDetailed(IEnumerable<ErrorKind> kinds) =>

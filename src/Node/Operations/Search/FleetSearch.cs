@@ -25,7 +25,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
     private readonly NodeAttribution _attribution = new(roster.Nodes, nodes);
 
     /// <summary>The nodes that have answered a search for lines, by id.</summary>
-    public Dictionary<string, (Member Node, bool HasStore, bool HasEntries)> Answered { get; } = [];
+    public Dictionary<string, (Member Node, bool HasStore)> Answered { get; } = [];
 
     /// <summary>Waits until this node is in its own roster. It reports ready a moment earlier, and a search would then
     /// ask no node.</summary>
@@ -59,7 +59,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         var reach = await AskAllAsync(order, (node, part) =>
         {
             if (TryReadLines(node, part, order.IsForward, labelSets) is not { } found) return false;
-            Answered[node.Id] = (node, part.HasStore, part.HasEntries);
+            Answered[node.Id] = (node, part.HasStore);
             foreach (var line in found) lines.Add(line);
             if (part.HasMore && found.Count > 0) lines.EndAt(found[^1].Timestamp);
             return true;
@@ -106,7 +106,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
                 for (var i = 0; i < order.Buckets; i++) counts.TraceLines[i] += part.TraceLines[i];
             foreach (var one in labels)
                 counts.Add(new Label(one.Name, one.Value), new LineTally(one.Lines, one.Errors));
-            services.AddRange(part.Services ?? ServiceCount.ReadOlder(labels));
+            services.AddRange(part.Services ?? []);
             foreach (var host in part.Hosts ?? []) Add(_attribution.FindOrigin(host.Name, node).Id, host.Lines);
             Add(node.Id, lines - Sum(part.Hosts?.Select(host => host.Lines) ?? []));
             return true;
@@ -137,11 +137,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         var withoutSources = 0;
         var isSample = (order.Group?.SampleSeconds ?? order.Errors?.SampleSeconds) > 0;
         var since = isSample ? DateTimeOffset.MaxValue : UnixNanoseconds.ToTime(order.From);
-        var filter = LogFilter.ParseSearch(order.Filter);
-        var history = new HistoryNotes(hasStart: order.From > 0, time.GetUtcNow())
-        {
-            SelectsService = !filter.HasScopedService && filter.Fields.Any(term => term.ShownService is not null),
-        };
+        var history = new HistoryNotes(hasStart: order.From > 0, time.GetUtcNow());
         using var timeUp = new CancellationTokenSource(SearchLimits.FleetTimeMax, time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
         var atOnce = new ParallelOptions
@@ -153,10 +149,6 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
             if (node.Absence?.HidesLines(since) == false) return;
             var (part, error) = await AskAsync(node, order, late.Token);
             var isSelected = _attribution.IsSelected(node);
-            if (!isSelected && part is { HasStore: false, HasOperators: false }) return;
-            if ((part is { HasOperators: false } && (filter.HasOperators || !isSelected))
-                || (part is { HasErrorKinds: false } && filter.SelectsErrorKinds))
-                (part, error) = (null, $"node {_names.Of(node.Id)} is too old for this filter: upgrade it");
             lock (gate)
             {
                 if (part is not null && take(node, part))
@@ -166,8 +158,6 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
                         (stores, ownStores) = (stores + 1, ownStores + (isSelected ? 1 : 0));
                     else if (part.HasNoSources && isSelected && nodes.Count > 1) withoutSources++;
                     if (part.Problem is { Length: > 0 }) missing.Add($"node {_names.Of(node.Id)} {part.Problem}");
-                    if (filter.HasScopedService && !part.HasScopes && (part.HasStore || isSample))
-                        missing.Add($"node {_names.Of(node.Id)} is too old for service=SCOPE/NAME: upgrade it");
                     if (!isSample) history.Add(_names.Of(node.Id), part);
                 }
                 else (isSelected ? missing : silentWriters).Add(error);
@@ -193,6 +183,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
     {
         var (name, order) = (_names.Of(node.Id), _attribution.CreateRequest(wanted, node));
         if (node.Absence is { } absence) return (null, $"{absence.Describe()}: its lines were not searched");
+        if (node.NeedsUpgrade) return (null, $"node {name} needs an upgrade: its lines were not searched");
         var malformed = $"node {name} returned an invalid response";
         order.Search = (ulong)Random.Shared.NextInt64();
         try

@@ -16,19 +16,13 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     private readonly List<(string Node, StoreGap Gap)> _gaps = [];
     private int _nodes;
     private int _younger;
-    private int _withoutWorkloads;
     private bool _hasMatches;
     private bool _hasEndpointStore;
-
-    /// <summary>Whether the filter has <c>service=NAME</c> without a project or namespace. A node before 0.10.0 may not
-    /// find a Kubernetes workload by that name, which gets a note.</summary>
-    public bool SelectsService { get; init; }
 
     public void Add(string node, SearchPart part)
     {
         _nodes++;
         _hasMatches |= part.Lines?.Count > 0;
-        if (SelectsService && part.HasStore && !part.HasScopes && part.Lines?.Count == 0) _withoutWorkloads++;
         var gaps = part.Gaps?.OfType<StoreGap>().Take(StoreGaps.GapsMax).ToList() ?? [];
         // If the store is the endpoint, omit the gap before its first line, because no other place has earlier lines.
         if (part.Feed?.IsEndpoint == true) gaps.RemoveAll(gap => gap.From <= 0);
@@ -52,12 +46,6 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
             .Select(known => known.Gap.Describe(known.Node) + (known.Gap.From > 0 ? Refer("that period") : "")));
         if (gaps.Count > NotesMax)
             notes.Add($"The stores also lack {Amount.Of(gaps.Count - NotesMax, "earlier period")}.");
-        if (_withoutWorkloads > 0)
-        {
-            notes.Add($"On {Amount.Of(_withoutWorkloads, "node")} before 0.10.0, service= does not find a Kubernetes "
-                + "workload that has another application label. For those lines, use pod=NAME-*.");
-        }
-
         return notes;
     }
 

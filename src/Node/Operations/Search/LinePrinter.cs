@@ -22,7 +22,6 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
     private const string Indent = "    ";
 
     private readonly ServiceNames _names = new();
-    private readonly LineIdentities _identities = new();
     private LineAnswer? _last;
 
     /// <summary>The later lines of an entry are printed below its first, indented and without time and origin.
@@ -34,8 +33,8 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
     public async Task LearnNamesAsync(IReadOnlyList<LineAnswer> lines, CancellationToken cancel)
     {
         if (isJson || client.Screen.Width is null) return;
-        var scoped = lines.Select(Identify).Where(service => service.Scope is not null).ToList();
-        foreach (var (name, scope) in scoped) _names.Add(name, scope);
+        var scoped = lines.Where(line => line.Scope is not null).ToList();
+        foreach (var line in scoped) _names.Add(line.DisplayName!, line.Scope);
         if (scoped.Count > 0) await _names.AddListedAsync(client, cancel);
     }
 
@@ -119,16 +118,10 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
 
     public void Say(string note) => client.Errors.WriteLine(Readable.Line($"weir: {note}"));
 
-    private (string Name, string? Scope) Identify(LineAnswer line)
-    {
-        // Derive the name and scope from the labels if a node before 0.10.0 has not sent them.
-        var identified = line.DisplayName is null ? line.Identify(_identities) : line;
-        return (identified.DisplayName!, identified.Scope);
-    }
-
     private string NameOrigin(LineAnswer line)
     {
-        var (name, scope) = Identify(line);
+        var name = line.DisplayName!;
+        var scope = line.Scope;
         _names.Add(name, scope);
         var service = _names.Format(name, scope);
         // Append the last part of the pod's name, which tells the replicas of a workload apart.

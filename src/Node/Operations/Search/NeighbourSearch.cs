@@ -20,18 +20,10 @@ internal readonly record struct FleetSource(string Node, string Tenant, ulong Ke
 /// partly in a writer's store, so both are asked.</summary>
 internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, LabelSets labelSets)
 {
-    /// <summary>The maximum number of requests that one search sends to each older node that cannot find the lines
-    /// around a match itself.</summary>
-    private const int RangeRequestsMax = 64;
-
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, int> _rangeRequests = new(StringComparer.Ordinal);
 
     /// <summary>Nodes that did not answer in full, and why.</summary>
     public SortedSet<string> Missing { get; } = new(StringComparer.Ordinal);
-
-    /// <summary>Whether the limit of requests to an older node has been reached, so that the search must end.</summary>
-    public bool IsExhausted { get; private set; }
 
     /// <param name="matches">The matching lines, in the order of the search.</param>
     public async Task<NearestLines> FindAsync(IReadOnlyList<FoundLine> matches, CancellationToken late)
@@ -39,22 +31,23 @@ internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, Lab
         var lines = new NearestLines(SearchLimits.LinesMax, search.IsForward);
         var sources = matches.GroupBy(FleetSource.Of).ToList();
         var atOnce = new ParallelOptions { MaxDegreeOfParallelism = SearchLimits.NodesAtOnceMax };
-        var requests = fleet.Answered.Values.Select(one => (one.Node, one.HasEntries, Sources: sources.FindAll(source =>
+        var requests = fleet.Answered.Values.Select(one => (one.Node, Sources: sources.FindAll(source =>
             source.Key.Node == one.Node.Id
             || (one.HasStore && fleet.FindOrigin(source.First(), one.Node) == source.Key.Node)))).ToList();
-        await Parallel.ForEachAsync(requests.Where(one => one.Sources.Count > 0), atOnce, async (one, _) =>
-        {
-            if (one.HasEntries) await AskForNeighboursAsync(one.Node, one.Sources, lines, late);
-            else await AskForRangesAsync(one.Node, one.Sources, lines, late);
-        });
+        await Parallel.ForEachAsync(
+            requests.Where(one => one.Sources.Count > 0), atOnce,
+            async (one, _) => await AskForNeighboursAsync(one.Node, one.Sources, lines, late));
         return lines;
     }
 
     private async Task AskForNeighboursAsync(
         Member node, List<IGrouping<FleetSource, FoundLine>> sources, NearestLines lines, CancellationToken late)
     {
-        var order = CreateOrder("", "", 0, long.MaxValue, search.IsForward);
-        order.Limit = SearchLimits.LinesMax;
+        var order = new SearchLines
+        {
+            To = long.MaxValue, Limit = SearchLimits.LinesMax, IsForward = search.IsForward,
+            SkipsSpool = search.SkipsSpool,
+        };
         order.NeighboursOf.Add(sources.Select(source => new SourceLines
         {
             Tenant = source.Key.Tenant, Stream = source.First().Stream.ToString(),
@@ -68,62 +61,6 @@ internal sealed class NeighbourSearch(FleetSearch fleet, SearchLines search, Lab
             if (hasMore && found.Count > 0) lines.EndAt(found[^1].Timestamp);
         }
     }
-
-    /// <summary>Fetches neighbours from a node of 0.4.0 or older, by searching the time before and after each match.
-    /// One such range usually covers further matches of the same source.</summary>
-    private async Task AskForRangesAsync(
-        Member node, List<IGrouping<FleetSource, FoundLine>> sources, NearestLines lines, CancellationToken late)
-    {
-        var windows = sources.ToDictionary(
-            source => source.Key, source => new EntryWindows(source.Select(line => line.Timestamp)));
-        var covered = new Dictionary<FleetSource, (long From, long To)>();
-        var matches = sources.SelectMany(source => source.Select(line => (Source: source.Key, Line: line)))
-            .OrderBy(match => search.IsForward ? match.Line.Timestamp : -match.Line.Timestamp);
-        foreach (var (source, match) in matches)
-        {
-            var time = match.Timestamp;
-            if (covered.TryGetValue(source, out var range) && time >= range.From && time < range.To) continue;
-            if (!TryCountRequests(node, 2))
-            {
-                lock (_gate) lines.EndAt(time);
-                return;
-            }
-
-            var own = windows[source];
-            var filter = SourceSelector.Create([.. match.Stream.Labels]);
-            var before = await AskAsync(node, CreateOrder(filter, source.Tenant, own.From, time + 1, false), late);
-            var after = await AskAsync(node, CreateOrder(filter, source.Tenant, time + 1, own.To, true), late);
-            before.Lines.Reverse();
-            var near = before.Lines.Concat(after.Lines).Where(line => FleetSource.Of(line) == source).ToList();
-            var boundaries = own.Narrow(near);
-            covered[source] = (
-                before.HasMore ? boundaries.FirstOrDefault(time) : 0,
-                after.HasMore ? boundaries.LastOrDefault(time) : long.MaxValue);
-            lock (_gate)
-            {
-                foreach (var line in near)
-                    if (own.Overlaps(line.Timestamp, line.Timestamp)) lines.Add(line);
-            }
-        }
-    }
-
-    private bool TryCountRequests(Member node, int count)
-    {
-        lock (_gate)
-        {
-            var sent = _rangeRequests.GetValueOrDefault(node.Id);
-            if (sent >= RangeRequestsMax) return false;
-            _rangeRequests[node.Id] = sent + count;
-            IsExhausted |= sent + count >= RangeRequestsMax;
-            return true;
-        }
-    }
-
-    private SearchLines CreateOrder(string filter, string tenant, long from, long to, bool isForward) => new()
-    {
-        Filter = filter, Tenant = tenant, From = from, To = to, Limit = EntryJoiner.LinesMax, IsForward = isForward,
-        SkipsSpool = search.SkipsSpool,
-    };
 
     private async Task<(List<FoundLine> Lines, bool HasMore)> AskAsync(
         Member node, SearchLines order, CancellationToken late)

@@ -46,11 +46,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         if (!open.Result.IsCompleted) return new NodeAnswer("", JsonText.ToBytes(new SearchPart(IsDone: false)));
         lock (_gate) _open.Remove(order.Search);
         open.Unasked.Cancel();
-        var part = (await open.Result) with
-        {
-            HasOperators = true, HasEntries = true, HasErrorKinds = true, HasScopes = true,
-        };
-        return new NodeAnswer("", JsonText.ToBytes(part));
+        return new NodeAnswer("", JsonText.ToBytes(await open.Result));
     }
 
     /// <summary>Cancels all searches and waits for them, because the spool and the store that they read are closed

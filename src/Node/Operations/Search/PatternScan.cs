@@ -11,7 +11,7 @@ namespace Weir.Node.Operations.Search;
 /// <param name="Oldest">The time of the oldest line in the store or the scanned backlog, in Unix nanoseconds.</param>
 /// <param name="IsCopy">Whether the store has a copy of every line that the node sends.</param>
 /// <param name="Scale">Above 1 if a live sample skipped lines.</param>
-/// <param name="Paths">Null unless a stage was measured, and from nodes before 0.5.0.</param>
+/// <param name="Paths">Null unless a stage was measured.</param>
 /// <param name="WaitingLines">The lines that were read from the backlog.</param>
 internal sealed record PatternPart(
     IReadOnlyList<Pattern> Patterns, Pattern Other, StageEffect? Effect, long Oldest = long.MaxValue,

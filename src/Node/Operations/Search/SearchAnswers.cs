@@ -4,6 +4,7 @@ using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Node.Operations.Search;
 
@@ -125,11 +126,6 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
 
     public static List<ServiceCount> ListOf(LineCounts counts) =>
         Merge(counts.Services.Select(count => new ServiceCount(count.Service.Name, count.Service.Scope, count.Lines)));
-
-    /// <summary>Derives the counts by service from the label counts, for a node before 0.10.0, which sends only
-    /// those.</summary>
-    public static IEnumerable<ServiceCount> ReadOlder(IEnumerable<LabelCount> labels) => labels
-        .Where(label => label.Name == ServiceName.Name).Select(label => new ServiceCount(label.Value, "", label.Lines));
 }
 
 /// <summary>One node's answer to a search.</summary>
@@ -137,27 +133,19 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
 /// <param name="Problem">Why the node could not search all its lines. Empty if it searched them all.</param>
 /// <param name="Levels">The numbers of lines by <see cref="LineLevel"/> and time bucket.</param>
 /// <param name="Hosts">The numbers of lines by the host that their labels name.</param>
-/// <param name="HasOperators">False from an older node, which supports neither wildcards, alternatives and comparisons
-/// (<see cref="LogFilter.HasOperators"/>) nor a request that is limited to some hosts.</param>
-/// <param name="HasEntries">False from an older node, which cannot find the lines around a match.</param>
-/// <param name="HasErrorKinds">False from an older node, which reads <c>error_kind=ID</c> as a field.</param>
-/// <param name="Feed">Which lines reach the node's embedded store. Null if it has no store, and from an older
-/// node.</param>
+/// <param name="Feed">Which lines reach the node's embedded store. Null if it has no store.</param>
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
 /// <param name="ExpiresAfterSeconds">The age limit of the node's local copy if lines of the period have expired,
 /// otherwise 0.</param>
 /// <param name="BeginsLater">Whether all of the node's stored lines are newer than the period.</param>
-/// <param name="Gaps">The parts of the period that were not stored. Null from a node before 0.10.0.</param>
-/// <param name="HasScopes">False from a node before 0.10.0, which does not support <c>service=SCOPE/NAME</c>. See
-/// <see cref="LogFilter.HasScopedService"/>.</param>
+/// <param name="Gaps">The parts of the period that were not stored.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
-    IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null,
-    bool HasEntries = false, ErrorPart? Errors = null, bool HasErrorKinds = false, StoreFeed? Feed = null,
-    long[]? TraceLines = null, StoreHistory? History = null, bool HasNoSources = false,
+    IReadOnlyList<NodeCount>? Hosts = null, PatternPart? Patterns = null, ErrorPart? Errors = null,
+    StoreFeed? Feed = null, long[]? TraceLines = null, StoreHistory? History = null, bool HasNoSources = false,
     uint ExpiresAfterSeconds = 0, bool BeginsLater = false, IReadOnlyList<StoreGap>? Gaps = null,
-    bool HasScopes = false, IReadOnlyList<ServiceCount>? Services = null);
+    IReadOnlyList<ServiceCount>? Services = null) : SearchFlags;
 
 /// <summary>How much of the fleet a search covered.</summary>
 /// <param name="Nodes">The number of nodes that answered.</param>
@@ -169,7 +157,7 @@ internal sealed record SearchReach(int Nodes, int Stores, bool IsHostAlone, IRea
 {
     public bool IsPartial => Missing.Count > 0;
 
-    /// <summary>Notes on the stores that do not cover the whole period. Null from a node of 0.5.0.</summary>
+    /// <summary>Notes on the stores that do not cover the whole period.</summary>
     public IReadOnlyList<string>? History { get; init; }
 
     /// <summary>The nodes without a store that need none, because they read no logs.</summary>

@@ -15,7 +15,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
 {
     private const int NamesMax = 5, FindingsMax = 3;
 
-    /// <summary>Reads the node's alerts. The list is empty if the node is too old or runs without alerting.</summary>
+    /// <summary>Reads the node's alerts. The list is empty if the node runs without alerting.</summary>
     public static async Task<FiringAlerts> ReadAsync(AdminClient client, CancellationToken cancel)
     {
         try

@@ -88,40 +88,30 @@ internal static class StatusCommand
         // Send the requests concurrently, because each takes a moment in a large fleet.
         var (all, named, judged) = (
             client.GetAsync<ClusterAnswer>("/api/v1/cluster?brief=true", cancel),
-            client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.FindOverviewAsync(cancel));
+            client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.GetOverviewAsync(cancel));
         var alerts = FiringAlerts.ReadAsync(client, cancel);
         var (cluster, destinations) = (await all, await named);
         var overview = await judged;
         var isTerminal = client.Screen.Width is not null;
-        if (overview is not null)
-        {
-            // If Weir itself has no problems, findings go first, so that a green headline does not precede a dead
-            // service.
-            var firing = await alerts;
-            if (isTerminal && overview.Problems.Count == 0)
-                firing = firing.PrintFindings(client.Screen, isFirst: true);
-            ProblemText.Print(overview, client.Screen);
-            if (isTerminal && overview.Problems.Count > 0)
-                firing = firing.PrintFindings(client.Screen, isFirst: false);
-            firing.Print(overview.Problems, client.Screen);
-            ProblemText.PrintNotes(overview, client.Screen);
-            if (overview.Problems.Count + overview.Notes.Count > 0) await BuiltInHint.PrintAsync(client, cancel);
-        }
-        else
-        {
-            client.Screen.WriteLine("This node runs an older version, which does not suggest fixes.");
-            NodesCommand.PrintTroubles(cluster.Members, client.Screen);
-        }
+
+        // If Weir itself has no problems, findings go first, so that a green headline does not precede a dead service.
+        var firing = await alerts;
+        if (isTerminal && overview.Problems.Count == 0) firing = firing.PrintFindings(client.Screen, isFirst: true);
+        ProblemText.Print(overview, client.Screen);
+        if (isTerminal && overview.Problems.Count > 0) firing = firing.PrintFindings(client.Screen, isFirst: false);
+        firing.Print(overview.Problems, client.Screen);
+        ProblemText.PrintNotes(overview, client.Screen);
+        if (overview.Problems.Count + overview.Notes.Count > 0) await BuiltInHint.PrintAsync(client, cancel);
 
         client.Screen.WriteLine();
         if (isTerminal && cluster is { Broker: null, Members: [var only] }) PrintAlone(cluster, only, client.Screen);
         else PrintNodes(cluster, client.Screen);
         PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
-        // The table of lanes repeats the problems above, so it is printed only for scripts and older nodes.
-        if (isTerminal && overview is not null) return ExitCodes.Done;
+        // The table of lanes repeats the problems above, so it is printed only for scripts.
+        if (isTerminal) return ExitCodes.Done;
         PrintTroubled(cluster, client.Screen);
         if (destinations.Exists(one => one.WaitingFragments > 0))
-            LanesCommand.ExplainWaiting(overview?.Waiting.Lines, client.Screen);
+            LanesCommand.ExplainWaiting(overview.Waiting.Lines, client.Screen);
         return ExitCodes.Done;
     }
 

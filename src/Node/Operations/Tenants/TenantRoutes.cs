@@ -7,7 +7,7 @@ using Weir.Routing.Cluster.Overview;
 namespace Weir.Node.Operations.Tenants;
 
 /// <param name="LanesOmitted">Lanes that are missing from the sums, because their node did not list them.</param>
-/// <param name="Missing">The nodes whose lanes are not included. Null from a node of 0.7.0.</param>
+/// <param name="Missing">The nodes whose lanes are not included.</param>
 internal sealed record TenantsAnswer(
     IReadOnlyList<TenantRow> Tenants, long LanesOmitted, IReadOnlyList<string>? Missing = null);
 

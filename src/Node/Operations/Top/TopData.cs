@@ -28,8 +28,7 @@ internal sealed record TopData(
     public double GetRate(string destination) => Cluster.Page?.BytesPerSecond.GetValueOrDefault(destination)
         ?? Cluster.Lanes.Where(lane => lane.Destination == destination).Sum(lane => lane.BytesPerSecond);
 
-    /// <param name="query">The page to read, or null for the view's first page. An older node ignores it and returns
-    /// all rows.</param>
+    /// <param name="query">The page to read, or null for the view's first page.</param>
     public static async Task<TopData> ReadAsync(
         AdminClient client, TopView view, ClusterQuery? query, CancellationToken cancel)
     {

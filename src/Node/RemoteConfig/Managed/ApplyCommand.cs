@@ -62,13 +62,6 @@ internal sealed class ApplyCommand(ConfigCommand.Review review)
             return ExitCodes.Failed;
         }
 
-        if (change.ParseControls() is not null
-            && !(await client.GetAsync<ConfigStatus>($"{ConfigStatus.Path}?limit=0", cancel)).SupportsControls)
-        {
-            throw new AdminRefusalException(
-                "the writer would ignore --canary, --max-failures and --pause-after-canary; upgrade the writers");
-        }
-
         foreach (var warning in revision.Sources.SelectMany(LiteralSecrets.Warn)) ConfigCommand.Warn(client, warning);
         var sampleMax = TimeSpan.FromSeconds(change.Yes == true ? 0 : change.TrialSeconds);
         if (change.TrialSeconds > 0 && await review(client, revision, sampleMax, cancel) && change.Yes != true)

@@ -1,6 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Node.RemoteConfig.Managed;
 
@@ -8,8 +9,7 @@ namespace Weir.Node.RemoteConfig.Managed;
 /// <param name="Files">For an apply: texts by file name.</param>
 /// <param name="Revision">For a rollback: its target; null for the previous revision.</param>
 /// <param name="User">The user name that the client claims. The history also records the token.</param>
-/// <param name="Yes">For an apply: the value of <c>--yes</c>. A client of version 0.3.0 sends null, because it handles
-/// that flag itself.</param>
+/// <param name="Yes">For an apply: the value of <c>--yes</c>. Hosts ask for consent only if it is false.</param>
 internal sealed record ConfigChange(
     Dictionary<string, string>? Files = null, double TrialSeconds = ConfigChange.TrialSecondsDefault,
     string? Revision = null, string? User = null, bool? Yes = null, IReadOnlyList<string>? Canary = null,
@@ -67,7 +67,7 @@ internal sealed record HostRevision(
 
     /// <summary>All states, in the order in which hosts are listed.</summary>
     public static readonly string[] States =
-        [Failed, Declined, Trial, Pending, "unknown", "offline", Current, "unmanaged", "older"];
+        [Failed, Declined, Trial, Pending, "unknown", "offline", Current, "unmanaged"];
 
     public static HostRevision Create(Member host, RolloutLog log)
     {
@@ -79,7 +79,6 @@ internal sealed record HostRevision(
         var managed = host.State.Managed;
         var (state, detail) = managed switch
         {
-            null when !host.State.SupportsRevisions => ("older", $"version {host.State.Version} cannot be managed"),
             null => ("unmanaged", "started without --cluster.managed"),
             _ when !host.IsLive => ("offline", "catches up when it returns"),
             _ when ManagedRollout.HasFailed(managed, target) =>
@@ -112,12 +111,10 @@ internal sealed record HostRevision(
 /// <summary>The answer of <c>/api/v1/config</c>.</summary>
 /// <param name="Rollout">The latest rollout, or null before the first apply.</param>
 /// <param name="Counts">All hosts by state, including those that are not listed.</param>
-/// <param name="SupportsControls">Whether the writer supports the rollout controls, such as <c>--canary</c>. Version
-/// 0.3.0 would ignore them.</param>
 /// <param name="HostsWithEarlierLines">How many hosts hold lines from before a rollout, listed or not.</param>
 internal sealed record ConfigStatus(
     RolloutEntry? Rollout, Dictionary<string, int> Counts, IReadOnlyList<HostRevision> Hosts,
-    bool SupportsControls = false, int HostsWithEarlierLines = 0)
+    int HostsWithEarlierLines = 0) : RolloutFlags
 {
     public const string Path = "/api/v1/config";
 
@@ -132,6 +129,6 @@ internal sealed record ConfigStatus(
         return new ConfigStatus(
             latest is null ? null : RolloutEntry.Create(latest), hosts.CountBy(host => host.State).ToDictionary(),
             [.. hosts.Where(host => host.Name.Contains(name, StringComparison.OrdinalIgnoreCase)).Take(limit)],
-            SupportsControls: true, hosts.Count(host => host.HoldsEarlierLines));
+            hosts.Count(host => host.HoldsEarlierLines));
     }
 }

@@ -32,7 +32,7 @@ internal static class ConfigCommand
         {
             var answer = await client.GetAsync<BuiltInAnswer>(BuiltInHint.Path, cancel);
             await client.Output.WriteAsync(answer.BuiltIn ?? throw new AdminRefusalException(
-                "the node already has a configuration of its own, or runs a release before 0.8.0"));
+                "the node already has a configuration of its own"));
             return ExitCodes.Done;
         });
 

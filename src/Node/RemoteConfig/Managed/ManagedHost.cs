@@ -279,7 +279,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
 
     private async Task KeepAsync(RunRevision order, long sinceMs, DropWatch? watch)
     {
-        _consent.NoteRun(_good); // record the previous revision too, because version 0.4.0 did not
+        _consent.NoteRun(_good); // record the previous revision too, because the stored record can lack it
         _consent.NoteRun(order);
         await files.StoreConsentAsync(_consent);
         if (watch is { IsOver: false }) await files.MarkUntestedAsync();

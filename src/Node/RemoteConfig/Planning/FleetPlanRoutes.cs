@@ -92,7 +92,6 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
             // An unmanaged host without a link (its age is zero) counts as offline: it may be restarting with other
             // flags or a newer release.
             { Managed: null } when host.Age == TimeSpan.Zero => PlanOutcome.Offline,
-            { SupportsRevisions: false } => PlanOutcome.Older,
             { Managed: null } => PlanOutcome.Unmanaged,
             _ when file is null => PlanOutcome.NoFile,
             { Managed: { } running } when running.Revision == current.Id

@@ -92,8 +92,7 @@ internal sealed class PlanPrinter(Screen screen)
         PlanOutcome.Offline => "offline, not checked",
         PlanOutcome.Unchanged => $"unchanged, with {host.File}",
         PlanOutcome.NoFile => "without a matching file, using the local configuration",
-        PlanOutcome.Unmanaged => "unmanaged (started without --cluster.managed)",
-        _ => "on an older version that cannot be managed",
+        _ => "unmanaged (started without --cluster.managed)",
     };
 
     public static string Join(IReadOnlyList<string> hosts) => string.Join(", ", hosts.Take(HostsShownMax))

@@ -26,9 +26,6 @@ internal enum PlanOutcome
     NoFile,
 
     Unmanaged,
-
-    /// <summary>The host runs a version without managed configuration.</summary>
-    Older,
 }
 
 /// <param name="Reason">The errors of a host that rejects the file or failed.</param>

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http.Features;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Collectors;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Node.RemoteConfig.Server;
 
@@ -25,7 +26,7 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
 
     private static async Task AnswerAsync(HttpContext context, Func<byte[], byte[]?> answer)
     {
-        context.Response.Headers[CollectorClient.HostNamesHeader] = "full, short";
+        context.Response.Headers[PreviousRelease.HostNamesHeader.Key] = PreviousRelease.HostNamesHeader.Value;
         var message = await ReadAsync(context);
         if (message is null)
         {

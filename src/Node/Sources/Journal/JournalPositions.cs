@@ -105,8 +105,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         return null;
     }
 
-    /// <summary>Splits a cursor for the whole folder, as Promtail, Alloy and Weir up to 0.5.0 store it, into one cursor
-    /// per sequence.</summary>
+    /// <summary>Splits a cursor for the whole folder, as Promtail and Alloy store it and a spool can have it, into one
+    /// cursor per sequence.</summary>
     private async Task<bool> TrySplitAsync(
         IJournal journal, IReadOnlyList<JournalSequence> sequences, SourcePosition position, CancellationToken cancel)
     {

@@ -119,7 +119,7 @@ internal sealed class PartCatalog : IDisposable
         lock (_gate)
         {
             if (_file is not { } file) return new StoreSpace(0, 0, -Limits.UsedBytesMax, CanShrink: true);
-            // A file of an old release cannot shrink until it is converted. Until then, compare only the size of its
+            // A file without auto_vacuum cannot shrink until it is converted. Until then, compare only the size of its
             // parts with the limit, not the pages in use, so that the conversion evicts no lines.
             var excess = file.CanShrink ? file.UsedBytes - Limits.UsedBytesMax : Bytes - Limits.BytesMax;
             return new StoreSpace(file.UsedBytes, file.FreeBytes, excess, file.CanShrink);

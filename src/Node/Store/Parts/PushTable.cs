@@ -9,7 +9,7 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Store.Parts;
 
 /// <summary>A row of the table <c>pushes</c>, with the times of its oldest and newest entry.</summary>
-/// <param name="Id">The row's id. It is negative for reserved pushes written by releases up to 0.9.0.</param>
+/// <param name="Id">The row's id. It is negative for reserved pushes of a file that has no blocks yet.</param>
 internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, long Newest, int Bytes, int Unpacked)
 {
     /// <summary>The id of the push with which the row's lines originally arrived.</summary>
@@ -61,9 +61,9 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         while (row.Step()) yield return new(row.Long(0), row.Text(1), row.Long(2), row.Long(3), row.Int(4), row.Int(5));
     }
 
-    /// <summary>Infers the time up to which lines were evicted, which releases up to 0.9.0 did not record. Lines are
-    /// assumed to have been evicted if the table of pushes is nearly at the size limit, or has reserved pushes, which
-    /// only an eviction creates.</summary>
+    /// <summary>Infers the time up to which lines were evicted, for a file that does not record it. Lines are assumed
+    /// to have been evicted if the table of pushes is nearly at the size limit, or has reserved pushes, which only an
+    /// eviction creates.</summary>
     /// <param name="headShare">The size of the stored pushes as a share of the size limit; 0 if the store has
     /// blocks.</param>
     /// <returns>0 if there is no sign of an eviction.</returns>
@@ -100,8 +100,7 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
     /// <param name="streams">Receives the streams of the push.</param>
     public StoredPush Insert(string tenant, DecodedPush push, List<StreamRow> streams)
     {
-        // The checksum is appended to the entries column, because earlier releases cannot copy a table with more
-        // columns. SQL still reads the text as its leading number.
+        // The checksum is appended to the entries column. SQL still reads the text as its leading number.
         var entries = $"{push.Entries} {ComputeChecksum(tenant, push.Body.Span)}";
         _insertPush.Bind(1, tenant).Bind(2, push.Oldest).Bind(3, push.Newest).Bind(4, push.Body.Length)
             .Bind(5, push.Unpacked).Bind(6, entries).Bind(7, push.Body.Span).Run();
@@ -152,7 +151,7 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
     private static ReadOnlySpan<byte> Verify(string tenant, ReadOnlySpan<byte> body, string entries)
     {
         var separator = entries.IndexOf(' ', StringComparison.Ordinal);
-        if (separator < 0) return body; // releases up to 0.10.0 wrote no checksum
+        if (separator < 0) return body; // a row can lack the checksum
         return entries[(separator + 1)..] == ComputeChecksum(tenant, body) ? body : [];
     }
 

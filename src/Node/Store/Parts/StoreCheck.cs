@@ -88,7 +88,7 @@ internal static class StoreCheck
         database.Number($"SELECT value = {Balance} FROM marks WHERE name = 'balance'") == 1;
 
     /// <summary>Initializes the balance, a checksum over the rows of blocks and the number of pushes. Triggers in the
-    /// database maintain it, so it stays correct even if an older release writes to the file. The caller opens a
+    /// database maintain it, so it stays correct whichever program writes to the file. The caller opens a
     /// transaction.</summary>
     public static void Install(SqliteDatabase database)
     {

@@ -32,10 +32,10 @@ internal sealed class StoreFile : IDisposable
             else Layout.Upgrade(_database, version);
             CanShrink = _database.Number("PRAGMA auto_vacuum") != 0;
             StoreCheck.VerifyLog(_database, checkpointed);
-            // Do not verify a file of an old release. All its lines are still in the table of pushes, which is too
-            // large to check at each start.
+            // Do not verify a file that is not converted yet. All its lines are still in the table of pushes, which is
+            // too large to check at each start.
             if (CanShrink && !IsNew) StoreCheck.VerifyTables(_database);
-            // Delete the index of releases up to 0.9.0. They rebuild it after a downgrade.
+            // Delete the separate index that a file without blocks can have.
             foreach (var ending in (string[])["-index", "-index-wal", "-index-shm"]) File.Delete(path + ending);
             _database.Execute(
                 $"""
@@ -68,7 +68,7 @@ internal sealed class StoreFile : IDisposable
     public bool IsNew { get; }
 
     /// <summary>Whether the file can return free pages to the file system, which needs SQLite's <c>auto_vacuum</c>.
-    /// False for a file of a release up to 0.9.0. That setting can be turned on only by copying the file.</summary>
+    /// That setting can be turned on only by copying the file.</summary>
     public bool CanShrink { get; }
 
     /// <summary>Whether damage prevents an essential change, so that the file has to be replaced.</summary>

@@ -163,8 +163,8 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         var fingerprint = _damaged.ReadFingerprint();
         if (fingerprint != 0 && fingerprint == loss.ReplacedFile) return loss;
 
-        // Without a fingerprint, which release 0.11.0 did not store, compare the times. A later time proves nothing,
-        // because copying the file also changes it.
+        // If the mark has no fingerprint, compare the times. A later time proves nothing, because copying the file also
+        // changes it.
         var canCompare = fingerprint != 0 && loss.ReplacedFile != 0;
         var isKnown = (!canCompare && damaged.SetAsideAt <= loss.ReplacedAt) || IsSuccessor(loss, lastPush);
         if (isKnown) return fingerprint == 0 ? loss : StoreFingerprint(loss with { ReplacedFile = fingerprint });

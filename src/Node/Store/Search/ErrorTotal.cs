@@ -20,8 +20,7 @@ internal sealed class SummarizedKind
     /// <summary>Metadata with only the pod, from which a query derives the service.</summary>
     public required byte[] Metadata { get; init; }
 
-    /// <summary>The fingerprint that Weir 0.6.0 would compute for one of these errors. The title is also taken from one
-    /// of them.</summary>
+    /// <summary>The former kind of one of these errors. The title is also taken from one of them.</summary>
     public required ulong FormerKind { get; init; }
 
     public required string Title { get; init; }

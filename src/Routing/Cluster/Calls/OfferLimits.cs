@@ -25,7 +25,7 @@ internal static class OfferLimits
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(8);
 
     /// <summary>How long a writer keeps a call open for a lane's next offer. A host reuses the call for half as long,
-    /// which covers a lane that offers every 15 s. Writers before 0.12.0 wait for <see cref="TurnMax"/>.</summary>
+    /// which covers a lane that offers every 15 s.</summary>
     public static readonly TimeSpan KeptCallIdleMax = TimeSpan.FromSeconds(32);
 
     /// <summary>The maximum bytes of lines in an offer, unless it is a single fragment. This is the default size of a

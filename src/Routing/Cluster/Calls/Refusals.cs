@@ -1,5 +1,4 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Calls;
@@ -51,8 +50,9 @@ internal static class Refusals
         Fault = FaultMessages.Write(LinkFaults.Rejected.Create().With("cause", cause).With("remedy", remedy)),
     };
 
-    public static Fault ReadFault(Refusal refusal) =>
-        refusal.Fault is { } fault ? FaultMessages.Read(fault) : OlderLanes.ReadRefusal(refusal);
+    public static Fault ReadFault(Refusal refusal) => refusal.Fault is { } fault
+        ? FaultMessages.Read(fault)
+        : LinkFaults.Rejected.Create().With("cause", refusal.Text).With("remedy", "read the writer's log");
 
     private static Refusal Of(string reason, Fault fault) =>
         new() { Reason = reason, Text = fault.Message, Fault = FaultMessages.Write(fault) };

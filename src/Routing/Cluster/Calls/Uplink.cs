@@ -61,7 +61,7 @@ internal sealed class Uplink(TimeProvider time)
         }
     }
 
-    /// <param name="hasReceipts">False for an older writer. The link to it cannot be measured.</param>
+    /// <param name="hasReceipts">False for a relayed offer. Its link cannot be measured.</param>
     public void BeginUpload(bool hasReceipts)
     {
         lock (_gate) (_uploads, _hasReceipts) = (_uploads + 1, hasReceipts);

@@ -38,7 +38,7 @@ internal sealed class HostLink(
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
     /// <summary>How long a stopping host waits for the writer to confirm its goodbye, including reconnects. A busy
-    /// writer takes seconds, and one of release 0.2 never confirms.</summary>
+    /// writer takes seconds.</summary>
     private static readonly TimeSpan ConfirmedWithin = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a warning from the writer is shown. The writer repeats it for as long as it applies.</summary>

@@ -33,7 +33,7 @@ internal sealed class LaneCall(
     public void Finish(Proposal proposal, WriterMessage last)
     {
         // Use only half of the writer's wait, so that a proposal does not cross the end of the call.
-        var writerWait = last.KeepsCallMs > 0 ? TimeSpan.FromMilliseconds(last.KeepsCallMs) : OfferLimits.TurnMax;
+        var writerWait = TimeSpan.FromMilliseconds(last.KeepsCallMs);
         _reusable = last.Outcome is null ? null : new Deadline(time, writerWait / 2);
         if (last.Outcome is null || last.IsRelayed || !proposal.KeepsCall) Close();
     }

@@ -34,8 +34,8 @@ internal sealed class OfferAttempt(
 
     public Task<IOfferAttempt> UploadAsync() => RunStepAsync(async () =>
     {
-        if (!Last!.ReportsProgress || proposal.Progress.IsEmpty) await offer.PutInDoubtAsync(proposal);
-        uplink.BeginUpload(Last.GivesReceipts);
+        if (proposal.Progress.IsEmpty) await offer.PutInDoubtAsync(proposal);
+        uplink.BeginUpload(Last!.GivesReceipts);
         try
         {
             var bytes = proposal.Fragments.Sum(one => one.Length);

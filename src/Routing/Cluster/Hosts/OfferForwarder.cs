@@ -3,7 +3,6 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster.Calls;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Delivery.Writers.Answers;
@@ -39,8 +38,6 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly LaneCall _call;
     private readonly LaneOffer _offer;
     private string? _owner; // the address of the writer that owns the lane
-    private bool _writerKnowsSideLanes;
-    private ByteGate? _sideTurn; // lets one side lane at a time offer to an older writer
     private TimeSpan _delay; // the pause before the next attempt
     private int _proposalBytes; // reserved in Uplink.Proposals until the writer answers
     private volatile bool _mayBePaused = true; // assumed until a writer reports that the lane is not paused
@@ -79,20 +76,14 @@ internal sealed class OfferForwarder : LaneRunner
         if (message.Demands)
         {
             _mayBePaused = false;
-            _isHeld = message.ReportsProgress;
-            _route.HasOlderWriter = !message.ReportsProgress;
+            _isHeld = true;
         }
 
-        if (message.Demands || message.KnowsSideLanes) _writerKnowsSideLanes = message.KnowsSideLanes;
-        if (message.KnowsSideLanes) ReleaseSideTurn();
         var trouble = message.Trouble;
         if (trouble is null) return;
         var state = LaneStates.Parse(trouble.State) ?? LaneState.Retrying;
         _mayBePaused = state == LaneState.Paused;
-        // An older writer sends only a text, without a fault code.
-        var fault = trouble.Fault is not null
-            ? LaneErrors.Read(trouble.Fault, trouble.Text)
-            : OlderLanes.ReadError(_lane.Key, state, trouble.Text);
+        var fault = LaneErrors.Read(trouble.Fault ?? LaneErrors.Write(EndpointFaults.Failed.Create()), trouble.Text);
         if (_mayBePaused) Progress.Paused();
         else Progress.Troubled(state, fault, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
     }
@@ -140,7 +131,6 @@ internal sealed class OfferForwarder : LaneRunner
     {
         _call.Close();
         ReleaseProposal();
-        ReleaseSideTurn();
     }
 
     /// <summary>Waits for the next attempt. It offers the fragments that the last attempt left unfinished, or else new
@@ -149,7 +139,6 @@ internal sealed class OfferForwarder : LaneRunner
     {
         while (true)
         {
-            ReleaseSideTurn();
             cancel.ThrowIfCancellationRequested();
             if (_delay > TimeSpan.Zero) await DelayAsync(_delay, cancel);
             _delay = TimeSpan.Zero;
@@ -164,7 +153,6 @@ internal sealed class OfferForwarder : LaneRunner
             if (isRefused) continue;
             Progress.Sending(InFlight.Count);
             await ResumedAsync(cancel);
-            await AwaitSideTurnAsync(cancel);
             // Wait until the limit on unanswered proposals admits this one, and only then choose the address. An
             // address that is chosen earlier could fail during the wait.
             await _route.Calls.Uplink.Proposals.EnterAsync(_offer.ProposalBytes, cancel);
@@ -177,28 +165,9 @@ internal sealed class OfferForwarder : LaneRunner
         }
     }
 
-    /// <summary>Lets only one side lane of an endpoint and tenant make an offer at a time, until the writer shows that
-    /// it supports side lanes. A writer of 0.5.0 gives every lane an equal share of its capacity, so many side lanes
-    /// would crowd out the shared lane.</summary>
-    private async ValueTask AwaitSideTurnAsync(CancellationToken cancel)
-    {
-        if (_lane.Key.Side == 0 || _writerKnowsSideLanes) return;
-        var turn = _route.GetSideTurn(_lane.Key);
-        _mayBePaused = true;
-        await turn.EnterAsync(0, cancel);
-        _sideTurn = turn;
-    }
-
-    private void ReleaseSideTurn()
-    {
-        _sideTurn?.Exit(0);
-        _sideTurn = null;
-    }
-
     /// <summary>Whether a stop should wait for the outcome of an offer that the writer pushes in several requests.
-    /// Without the outcome, the host would not know which requests succeeded. A current writer ends the offer early
-    /// when the host asks. A writer of 0.6.0 sends the outcome only after the last request, so the host waits for it
-    /// only while the endpoint accepts requests.</summary>
+    /// Without the outcome, the host would not know which requests succeeded. A writer that holds the offer ends it
+    /// early when the host asks.</summary>
     private bool IsFinishing() =>
         _isSplit && _offer.State != OfferState.Unsent && (_isHeld || Progress.IsProgressing);
 

@@ -19,7 +19,6 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string[]> _declared = []; // own endpoints, by destination
     private readonly Dictionary<string, EndpointRoute[]> _routes = []; // cache, by destination
-    private readonly Dictionary<LaneKey, ByteGate> _sideTurns = [];
     private volatile IReadOnlyList<DirectoryEntry> _endpoints = [];
 
     /// <summary><see cref="DeclaredEndpoints"/> has changed.</summary>
@@ -46,10 +45,6 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     /// <summary>Stores lease waits across restarts. If null, every start begins the wait for a lease again.</summary>
     public ILeaseWaits? LeaseWaits { get; init; }
 
-    /// <summary>Whether the last writer that demanded an offer runs 0.6.0 or earlier, and so cannot look up lines for
-    /// this host.</summary>
-    public bool HasOlderWriter { get; set; }
-
     internal override string Placeholder => LaneKey.Writers;
 
     /// <summary>Switches to the given endpoints. Call it through
@@ -61,13 +56,6 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
             _endpoints = endpoints;
             _routes.Clear();
         }
-    }
-
-    /// <summary>Returns the gate that admits one side lane of an endpoint and tenant at a time.</summary>
-    public ByteGate GetSideTurn(LaneKey lane)
-    {
-        lock (_gate)
-            return _sideTurns.TryGetValue(lane.Whole, out var turn) ? turn : _sideTurns[lane.Whole] = new(0, 1);
     }
 
     internal override void Declare(string destination, DestinationSettings settings)
@@ -122,7 +110,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     {
         var endpoint = Find(lane);
         var address = Addresses.Choose(null);
-        if (endpoint is null || address is null || HasOlderWriter) return null;
+        if (endpoint is null || address is null) return null;
         if (lines.Body.Length > OfferLimits.ChunkBytesMax) return []; // too large for a message: count it as absent
 
         var lookup = new LineLookup

@@ -1,5 +1,4 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
@@ -123,14 +122,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         .FirstOrDefault(name => DisplayUrl.ShowEndpoint(name) == shownEndpoint, shownEndpoint);
 
     /// <returns>Null if the lane has no error.</returns>
-    internal static Fault? ReadFault(Protocol.Cluster.LaneState lane)
-    {
-        if (lane.Fault is { } fault) return LaneErrors.Read(fault, lane.LastError);
-        var tenant = lane.Tenant.Length > 0 ? lane.Tenant : lane.PushedAs;
-        return lane.LastError.Length == 0 ? null : OlderLanes.ReadError(
-            new LaneKey(lane.Destination, lane.Endpoint, tenant, lane.Partition), LaneStates.Parse(lane.State),
-            lane.LastError);
-    }
+    internal static Fault? ReadFault(Protocol.Cluster.LaneState lane) =>
+        lane.Fault is null ? null : LaneErrors.Read(lane.Fault, lane.LastError);
 
     private static MemberView Describe(Member member)
     {
@@ -178,8 +171,6 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         var fault = ReadFault(lane);
         var onWriter = LaneErrors.IsWithheld(fault) ? _causes[id].FirstOrDefault() : null;
         var endpoint = DisplayUrl.ShowEndpoint(lane.Endpoint);
-        var isFlowing = !pauses.IsPaused(id)
-            && LaneStates.Parse(lane.State) is Delivery.Lanes.LaneState.Sending or Delivery.Lanes.LaneState.Throttled;
         return new LaneView(
             id, member.Id, lane.Destination, endpoint, lane.PushedAs, lane.Partition, lane.State,
             pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
@@ -195,7 +186,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             BlockedSources = lane.BlockedSources,
             DroppedEntries = lane.DroppedEntries,
             SetAsideStream = lane.SetAsideStream,
-            Storms = [.. lane.Storms.Select(storm => StormView.Create(storm, isFlowing))],
+            Storms = [.. lane.Storms.Select(StormView.Create)],
             LargestService = lane.LargestService,
             SpoolFullInSeconds = member.State.Spool is { FullInMs: > 0 and var left } ? Seconds(left) : null,
             Key = new LaneKey(

@@ -99,7 +99,7 @@ public sealed record LaneView(
     /// <summary>Estimated time until the spool of its node is full; null while the spool does not grow.</summary>
     public double? SpoolFullInSeconds { get; init; }
 
-    /// <summary>The services whose heavy streams wait in this lane's side lanes. Null from a node of 0.5.0.</summary>
+    /// <summary>The services whose heavy streams wait in this lane's side lanes.</summary>
     public IReadOnlyList<StormView>? Storms { get; init; }
 
     /// <summary>The service that has added the most to the backlog, if the lane is delayed and has no side lanes;
@@ -116,9 +116,9 @@ public sealed record LaneView(
 /// <param name="Selector">Matches the streams; "" if it would be too long.</param>
 public sealed record StormView(string Service, int Streams, long BacklogBytes, long BytesPerSecond, string Selector)
 {
-    /// <summary>Whether the service's rate has risen. False if an outage or a first read has caused the backlog. Null
-    /// from a node of 0.6.0.</summary>
-    public bool? IsRise { get; init; }
+    /// <summary>Whether the service's rate has risen. False if an outage or a first read has caused the
+    /// backlog.</summary>
+    public bool IsRise { get; init; }
 
     /// <summary>Estimated time until all side lanes of the lane have caught up. Only the lane's largest service has an
     /// estimate.</summary>
@@ -127,18 +127,11 @@ public sealed record StormView(string Service, int Streams, long BacklogBytes, l
     /// <summary>The storm as its node reported it. Null after the view was read from JSON.</summary>
     internal Protocol.Cluster.StormState? State { get; init; }
 
-    /// <summary>Like <see cref="IsRise"/>, but estimated for older nodes. False after the view was read from
-    /// JSON.</summary>
-    internal bool IsStorm { get; init; }
-
-    /// <param name="isFlowing">Whether the lane is neither paused nor failing. Nodes of 0.6.0 do not report
-    /// <see cref="IsRise"/>, so their backlog counts as a storm if this is true.</param>
-    internal static StormView Create(Protocol.Cluster.StormState storm, bool isFlowing) =>
+    internal static StormView Create(Protocol.Cluster.StormState storm) =>
         new(storm.Service, storm.Streams, storm.BacklogBytes, storm.BytesPerSecond, storm.Selector)
         {
             State = storm,
-            IsRise = storm.HasIsRise ? storm.IsRise : null,
-            IsStorm = storm.HasIsRise ? storm.IsRise : isFlowing,
+            IsRise = storm.IsRise,
             SecondsLeft = storm.SecondsLeft > 0 ? storm.SecondsLeft : null,
         };
 }

@@ -8,9 +8,6 @@ public interface ILiveWriters
     /// destinations.</summary>
     IReadOnlyList<string> Writers { get; }
 
-    /// <summary>Ids of live nodes of version 0.1. When they change, <see cref="Writers"/> is replaced too.</summary>
-    IReadOnlyList<string> FormerNodes => [];
-
     /// <summary>The <see cref="Writers"/> whose configuration has endpoints for the destination.</summary>
     IReadOnlyList<string> WritersOf(string destination);
 

@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Routing.Cluster.Membership;
 
@@ -58,7 +59,7 @@ public sealed record Member(
 
     public bool IsWriter => State.Roles.Contains(NodeSelf.Writer);
 
-    /// <summary>Whether a node uses the RabbitMQ queues of version 0.1. Later builds have that version number too, so
-    /// the check is that the node does not report its clock, which later builds do.</summary>
-    internal static bool IsFormer(NodeState state) => state is { Broker: not null, ClockMs: 0 };
+    /// <summary>Whether the node's version is below the minimum for this fleet. Such a node could misread a search or a
+    /// change to its backlog, so it gets neither.</summary>
+    internal bool NeedsUpgrade => PreviousRelease.IsNewerThan(State.Version);
 }

@@ -1,5 +1,4 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
@@ -16,7 +15,6 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private IReadOnlyList<string> _writers = [];
     private ILookup<string, string> _writersOf = Array.Empty<string>().ToLookup(id => id);
     private string[] _defined = [];
-    private IReadOnlyList<string> _former = [];
     private readonly ChangeSignal _writersChanged = new();
     private long _stateBytes;
     private int _shardCount; // the shard count that this node is configured with
@@ -34,8 +32,6 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     internal IHostInventory? Inventory { get; set; }
 
     public IReadOnlyList<string> Writers => Volatile.Read(ref _writers);
-
-    public IReadOnlyList<string> FormerNodes => Volatile.Read(ref _former);
 
     public IReadOnlyList<string> WritersOf(string destination) => [.. Volatile.Read(ref _writersOf)[destination]];
 
@@ -202,7 +198,6 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             known.LostWriter = known.IsWriter ? "" : message.Goodbye?.LostWriter ?? "";
             if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
-            if (last is not null) last = OlderComponents.AddStartError(last, known.State);
             known.LastGoodbye = last;
             known.IsUnheard = false;
             RecountFor(known);
@@ -371,11 +366,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         var writers = _known.Values.Where(TakesShards).OrderBy(known => known.Id, StringComparer.Ordinal).ToArray();
         _events.MembersCounted(_known.Values.Count(known => known.IsHere), writers.Length);
         string[] defined = [.. writers.SelectMany(known => known.Defined.Select(id => $" {id}").Prepend(known.Id))];
-        string[] former =
-            [.. _known.Values.Where(one => one.IsHere && Member.IsFormer(one.State)).Select(one => one.Id)];
-        if (defined.SequenceEqual(_defined) && former.SequenceEqual(_former)) return;
+        if (defined.SequenceEqual(_defined)) return;
         _defined = defined;
-        Volatile.Write(ref _former, former);
         Volatile.Write(ref _writersOf, writers
             .SelectMany(known => known.Defined.Select(destination => (known.Id, Destination: destination)))
             .ToLookup(one => one.Destination, one => one.Id, StringComparer.Ordinal));

@@ -175,7 +175,7 @@ internal sealed class Roster
 
     private static Absence Explain(InventoryHost node, string name, DateTimeOffset now)
     {
-        // A node of 0.7.0 does not report whether it has a store. Assume one for an hour after it was last seen.
+        // If the record does not say whether the node has a store, assume one for an hour after it was last seen.
         var lastSeen = node.LastSeen ?? now;
         var hasStore = node.HasStore ?? now - lastSeen < MembershipLimits.ShownAfter;
         return new Absence(name, node.Status, lastSeen)

@@ -1,5 +1,4 @@
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 
@@ -17,7 +16,6 @@ internal sealed record ComponentFault(string Node, string Component, Fault Fault
 /// <summary>The latest reports of all nodes, indexed once for all kinds of problems.</summary>
 internal sealed class ClusterFacts
 {
-    private readonly ILookup<string, string> _endpoints; // by destination
     private readonly HashSet<string> _withBrokerTrouble;
 
     public ClusterFacts(IReadOnlyList<Member> members, LanePauses pauses, DateTimeOffset now)
@@ -31,8 +29,6 @@ internal sealed class ClusterFacts
         Shards = view.Shards;
         Destinations = view.Destinations;
         DeadLetters = view.DeadLetters;
-        _endpoints = Lanes.Select(lane => (lane.Destination, lane.Endpoint)).Distinct()
-            .ToLookup(lane => lane.Destination, lane => lane.Endpoint, StringComparer.Ordinal);
         Faults = [.. Shown.SelectMany(ReadFaults)];
         _withBrokerTrouble = [.. Faults.Where(one => one.Component == "cluster.broker").Select(one => one.Node)];
     }
@@ -101,15 +97,9 @@ internal sealed class ClusterFacts
         return writer?.State.IsPromtail ?? (!lane.IsWriterError && RunsPromtailFile(lane.Node));
     }
 
-    private IEnumerable<ComponentFault> ReadFaults(Member member)
-    {
-        var state = member.State;
-        foreach (var sent in state.Faults.Count > 0 ? state.Faults : OlderComponents.ReadTexts(state))
-        {
-            var fault = FaultMessages.Read(sent);
-            if (fault.Kind == ComponentFaults.Unclassified)
-                fault = OlderComponents.Interpret(fault, sent.Component, state.Broker, _endpoints[sent.Component]);
-            if (fault is { Kind.IsConsequence: false }) yield return new(member.Id, sent.Component, fault);
-        }
-    }
+    private static IEnumerable<ComponentFault> ReadFaults(Member member) =>
+        from sent in member.State.Faults
+        let fault = FaultMessages.Read(sent)
+        where !fault.Kind.IsConsequence
+        select new ComponentFault(member.Id, sent.Component, fault);
 }

@@ -37,8 +37,8 @@ public sealed record ClusterOverview(
     private static readonly IProblemKind[] Kinds =
     [
         new LedgerProblems(), new LossProblems(), new SpoolProblems(), new LaneProblems(), new ShardProblems(),
-        new FormerWriterProblems(), new NodeProblems(), new HostProblems(), new ComponentProblems(),
-        new ClockProblems(), new LookupProblems(), new DeadLetterProblems(), new WatcherProblems(),
+        new NodeProblems(), new HostProblems(), new ComponentProblems(), new ClockProblems(), new LookupProblems(),
+        new DeadLetterProblems(), new WatcherProblems(), new UpgradeProblems(),
     ];
 
     // The codes of the notes which say that lines counted as delivered may not be stored.

@@ -1,6 +1,3 @@
-using Weir.Routing.Cluster.OlderNodes;
-using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -14,7 +11,7 @@ internal sealed class LossProblems : IProblemKind
     public static IEnumerable<Problem> FindNotes(ClusterFacts facts) => Find(facts, areNotes: true);
 
     private static IEnumerable<Problem> Find(ClusterFacts facts, bool areNotes) =>
-        from loss in ReadStates(facts).Concat(ReadLedger(facts))
+        from loss in ReadStates(facts)
         where (loss.Fault.Level == FaultLevel.Note) == areNotes
         group loss by (loss.Fault.Code, loss.Fault.Subject, loss.Fault["reason"], loss.Fault["stream"]) into alike
         let fault = Sum([.. alike.Select(one => one.Fault)])
@@ -33,20 +30,6 @@ internal sealed class LossProblems : IProblemKind
         from fault in member.State.Spool?.Losses.Select(FaultMessages.Read) ?? []
         where member.IsLive || GetNumber(fault, "until_ms") > facts.Now.ToUnixTimeMilliseconds()
         select (member.Id, fault.FitTo(fault.Subject, member.State.IsPromtail));
-
-    /// <summary>Reads from the ledger the losses of nodes of 0.3 and earlier, which do not report them in their state.
-    /// A row without a node is the sum of several nodes, so it can repeat losses that newer nodes have
-    /// reported.</summary>
-    private static IEnumerable<(string Node, Fault Fault)> ReadLedger(ClusterFacts facts)
-    {
-        var older = facts.Shown.Where(one => OlderLanes.OmitsLosses(one.State)).Select(one => one.Id).ToHashSet();
-        return
-            from row in facts.Ledger?.Sources ?? []
-            where row.Node is null ? older.Count > 0 : older.Contains(row.Node)
-            from lost in row.Missed.Concat(row.Dropped.Where(one => one.Reason == DropReason.BacklogFull))
-            let fault = Losses.CreateFault(row.Key ?? "", lost.Reason, lost.Lines)
-            select (row.Node ?? "", fault with { Since = facts.Ledger!.Since });
-    }
 
     private static Fault Sum(Fault[] faults) =>
         faults[0].With("count", (long)faults.Sum(fault => (double)GetNumber(fault, "count"))) with

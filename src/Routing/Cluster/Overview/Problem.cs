@@ -31,15 +31,11 @@ public sealed record Problem(
     public string? Title { get; init; }
 
     /// <summary>The commands in the remedy that query the node that sent this answer. A client adds that node's address
-    /// to them. Null from a node of 0.7.0 or earlier.</summary>
+    /// to them.</summary>
     public IReadOnlyList<string>? Commands { get; init; }
 
-    /// <summary>The remedy as a list. A node before 0.10.0 sends only the text, which is then split.</summary>
-    public IReadOnlyList<string> RemedySteps
-    {
-        get => field ?? RemedySyntax.ListSteps(Remedy);
-        init;
-    }
+    /// <summary>The remedy as a list.</summary>
+    public IReadOnlyList<string> RemedySteps { get; init; } = [];
 
     /// <summary>The number of further nodes that have the same problem.</summary>
     public int MoreNodes { get; init; }

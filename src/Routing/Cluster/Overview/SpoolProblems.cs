@@ -1,5 +1,4 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
@@ -34,7 +33,6 @@ internal sealed class SpoolProblems : IProblemKind
     private static IEnumerable<Fault> ReadFaults(SpoolState spool)
     {
         foreach (var fault in spool.Faults) yield return FaultMessages.Read(fault);
-        if (spool is { IsHealthy: false, Faults: [], Losses: [] }) yield return OlderLanes.ReadText(spool.Trouble);
         if (spool is { IsHealthy: true, BytesMax: > 0 } && spool.Bytes >= NearlyFull * spool.BytesMax)
             yield return SpoolFaults.NearlyFull.Create().With("bytes", spool.Bytes).With("limit", spool.BytesMax);
     }

@@ -22,7 +22,7 @@ internal static class StormAdvice
         foreach (var (lane, storm) in List(facts.Lanes))
         {
             var link = $"lanes/{lane.Id}";
-            if (troubled.Remove(link) || !storm.IsStorm) continue;
+            if (troubled.Remove(link) || !storm.IsRise) continue;
             var left = estimated.Add(link) ? EstimateSeconds(facts, lane.Id) : null;
             yield return Problem.Create(
                 Create(facts, lane, storm, left), facts.Names.Of(lane.Node), $"log storm in {lane.Destination}", link,
@@ -43,7 +43,7 @@ internal static class StormAdvice
 
         var (lane, storm) = List(facts.Lanes.Where(one => one.Id == parts[0].Id)).First();
         var fault = Create(facts, lane, storm, EstimateSeconds(facts, lane.Id));
-        if (storm.IsStorm) problem = problem.WithRemedy(problem.RemedyParts!.Append(fault.RemedyParts));
+        if (storm.IsRise) problem = problem.WithRemedy(problem.RemedyParts!.Append(fault.RemedyParts));
         return problem with { Cause = $"{problem.Cause}; {fault.Cause}", NamesStorm = true };
     }
 

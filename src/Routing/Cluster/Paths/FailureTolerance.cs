@@ -141,7 +141,7 @@ internal sealed class FailureTolerance
         if (untested.Contains(false))
             yield return $"Not tested, because this writer has no connection to them: {NameAll(untested[false])}.";
         if (untested.Contains(true))
-            yield return $"Not tested, because they did not respond or run 0.6.0 or older: {NameAll(untested[true])}.";
+            yield return $"Not tested, because they did not respond: {NameAll(untested[true])}.";
 
         foreach (var writer in _writers)
         {
@@ -157,8 +157,7 @@ internal sealed class FailureTolerance
         }
     }
 
-    /// <summary>Finds a lane that only other writers have tested. A writer of 0.7.0 neither shares its tenants nor
-    /// tests those of others.</summary>
+    /// <summary>Finds a lane that only other writers have tested, because their lists of tenants differ.</summary>
     private string? FindUntestedLane(CheckedNode writer)
     {
         var own = List(writer, PathKind.Endpoint).ToList();

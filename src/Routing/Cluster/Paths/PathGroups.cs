@@ -39,7 +39,7 @@ internal static class PathGroups
     private static PathView CreateView(List<PathResult> same, Func<string, string> nameWritersAt)
     {
         var path = same[0];
-        // Report an alert receiver as an endpoint, because the CLI of 0.7.0 cannot read the kind Receiver.
+        // The report lists alert receivers among the endpoints.
         if (path.Kind == PathKind.Receiver)
             return new PathView(PathKind.Endpoint, "alert receiver", path.Endpoint, path.State, path.Cause);
         var tenants = same.Select(tested => tested.Tenant).Where(tenant => tenant.Length > 0).ToList();

@@ -38,7 +38,7 @@ public sealed class TailFeed(ulong id, string query, int linesPerSecond)
     {
         if (Tenants is { } tenants && !lines.IsLimitedToTenants)
         {
-            // An older node does not filter by tenant, so do it here. Drop its count of lost lines, which would reveal
+            // The node has not filtered by tenant, so do it here. Drop its count of lost lines, which would reveal
             // matches in other tenants.
             lines = new TailLines
             {

@@ -44,10 +44,6 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
         }
     }
 
-    /// <summary>Whether hosts have to skip tenants or limit backlogs.</summary>
-    public bool HasHostPolicies => Array.Exists(_entries, entry => entry.Policy
-        is { DropsOldest: true } or { BacklogBytesMax: > 0 } or { OtherTenants: (uint)TenantRule.Skip });
-
     /// <returns>The ids of the other writers that have the slot's endpoint. Empty if this writer has it.</returns>
     public IReadOnlyList<string> OthersWith(SlotKey key) =>
         intake.FindEndpoint(key.Destination, key.Endpoint) is not null ? []

@@ -57,7 +57,6 @@ internal sealed class HostInventory : IHostInventory
             // Apply what the host has already reported: its enrolment can arrive late from another writer.
             var heard = _members?.Find(id);
             if (status == HostStatus.Unknown && heard is not null) Record(heard, heard.LastGoodbye);
-            else if (heard?.LastGoodbye is not null) Ledgers.AddTenantLedger(heard);
         };
     }
 
@@ -340,7 +339,7 @@ internal sealed class HostInventory : IHostInventory
     {
         if (record.StartedAtMs != before.StartedAtMs)
             return record.Status == HostStatus.Alive || record.StartedAtMs > before.StartedAtMs;
-        // A writer of 0.7.0 may have recorded the host first, without these two fields.
+        // The stored record can lack these two fields, or have other values.
         var isMoreComplete = record.HasHasStore != before.HasHasStore
             || !record.GrantedTenants.Equals(before.GrantedTenants);
         if (isMoreComplete && record.Status == HostStatus.Alive) return true;

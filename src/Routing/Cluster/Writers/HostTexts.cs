@@ -60,8 +60,7 @@ internal static partial class HostTexts
         }
     }
 
-    /// <summary>Removes the details from a fault, and replaces the endpoint's response with a fixed text. Do not reword
-    /// these texts: hosts may parse them, so they are part of the protocol.</summary>
+    /// <summary>Removes the details from a fault, and replaces the endpoint's response with a fixed text.</summary>
     private static Fault Redact(Fault fault, LaneStatus lane)
     {
         if (fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.TenantUnusable)

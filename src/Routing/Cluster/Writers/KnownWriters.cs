@@ -58,10 +58,6 @@ internal sealed class KnownWriters
     public void NoteWriter(string id, NodeState? state)
     {
         if (state is null ? _linked.TryRemove(id, out _) : _linked.TryAdd(id, true)) Changed?.Invoke();
-        if (state is not { AppliesPolicies: false, Destinations.Count: > 0 }) return;
-        // Announce the endpoints on behalf of a writer of release 0.2, which does not do that itself.
-        Announce(new KnownWriter { Id = id, Name = state.Name }, state.Destinations.SelectMany(destination =>
-            destination.Endpoints.Select(name => new KnownEndpoint { Destination = destination.Id, Name = name })));
     }
 
     /// <summary>Records the endpoints of a writer, if they have changed.</summary>

@@ -81,8 +81,7 @@ internal sealed class Offer
 
     public OfferProgress Progress { get; }
 
-    /// <summary>The backlog of the host's lane at the time of the proposal. Hosts of 0.6.0 report no backlog, and hosts
-    /// before 0.8.0 do not report <see cref="SourceBacklog.AddedBytes"/>.</summary>
+    /// <summary>The backlog of the host's lane at the time of the proposal.</summary>
     public SourceBacklog Backlog =>
         new($"{Host.Id} {Proposal.Destination} {Proposal.Tenant} {Proposal.Partition}",
             Math.Max(Proposal.BacklogBytes, 0), TimeSpan.FromSeconds(Proposal.BacklogSeconds))

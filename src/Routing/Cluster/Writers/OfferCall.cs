@@ -1,6 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -220,7 +221,7 @@ internal sealed class OfferCall(
     {
         _askedAt = _context.Time.GetTimestamp();
         // Do not offer to confirm each chunk with a receipt if another writer relays the call. That writer sends its
-        // own receipts to the host, or, if it is of an older release, would not forward them.
+        // own receipts to the host.
         await SendAsync(new WriterMessage { Demands = true, GivesReceipts = offer.Proposal.RelayedFor is null });
         var upload = new UploadReader(call, _context.Incarnation, _context.Time);
         var left = offer.Bodies;
@@ -310,8 +311,7 @@ internal sealed class OfferCall(
     private ValueTask SendAsync(WriterMessage message)
     {
         message.Incarnation = _context.Incarnation;
-        message.KnowsSideLanes = true;
-        message.ReportsProgress = true;
+        PreviousRelease.AddFlags(message);
         if (message.Outcome is not null) message.KeepsCallMs = (int)OfferLimits.KeptCallIdleMax.TotalMilliseconds;
         if (_endpoint is not null) message.PushTimeoutMs = (long)GetPushTimeout(_endpoint).TotalMilliseconds;
         if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)

@@ -78,23 +78,6 @@ internal sealed class StoredLedgers
     public static bool HasRunSince(ClusterDecision record, DateTimeOffset since) =>
         GetDepartureMs(record) >= since.ToUnixTimeMilliseconds() - TimeSpan.MillisecondsPerHour;
 
-    /// <summary>Completes the record of a host whose last goodbye this writer has read. A writer of 0.10.0 records the
-    /// same goodbye without the totals by tenant, and its record wins if it is the later one.</summary>
-    public void AddTenantLedger(Member host)
-    {
-        var stored = _decisions.Find($"host/{host.Id}");
-        var record = stored?.Enrolled;
-        var runMs = host.StartedAt.ToUnixTimeMilliseconds();
-        if (record?.Status is not (HostStatus.Stopped or HostStatus.Retired)) return;
-        if (record.StartedAtMs != runMs || record.TenantLedgerRunMs == runMs) return;
-        if (LedgerSummary.DecodeByTenant(host.LastGoodbye!.TenantLedger) is null) return;
-
-        var completed = new ClusterDecision(stored) { AtMs = stored!.AtMs + 1 };
-        completed.Enrolled.TenantLedger = host.LastGoodbye.TenantLedger;
-        completed.Enrolled.TenantLedgerRunMs = runMs;
-        _decisions.Merge(completed);
-    }
-
     /// <summary>Removes the totals of the earliest departures beyond the limits.</summary>
     public void Trim()
     {

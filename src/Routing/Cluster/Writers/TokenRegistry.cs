@@ -23,17 +23,15 @@ internal sealed class TokenRegistry
     ];
 
     private readonly Decisions _decisions;
-    private readonly KnownWriters _writers;
     private readonly TimeProvider _time;
     private readonly Lock _adding = new();
     // The ids of the tokens that have a decision. This index avoids scanning all decisions.
     private readonly ConcurrentDictionary<string, bool> _ids = new();
 
     /// <param name="decisions">Must not contain tokens yet.</param>
-    public TokenRegistry(Decisions decisions, KnownWriters writers, TimeProvider time)
+    public TokenRegistry(Decisions decisions, TimeProvider time)
     {
         _decisions = decisions;
-        _writers = writers;
         _time = time;
         decisions.Changed += decision =>
         {
@@ -89,31 +87,20 @@ internal sealed class TokenRegistry
     private static string DescribeReplacement(TokenRecord token) =>
         $"create a new one with `weir cluster token --name {DescribeArguments(token)}` on a writer";
 
-    /// <returns>A fault that names a writer which would ignore a revocation; null if there is none.</returns>
-    public Fault? FindOlderWriter() => OlderMembers.FindWithoutRevocation(_writers.All);
-
     /// <exception cref="InvalidDataException">The token is rejected. The message has cause and remedy.</exception>
     public ClusterDecision Add(TokenRecord token)
     {
         lock (_adding)
         {
-            if ((FindMistake(token) ?? FindOlderWriter()?.Message) is { } problem)
-                throw new InvalidDataException(problem);
+            if (FindMistake(token) is { } problem) throw new InvalidDataException(problem);
             return _decisions.Decide(new ClusterDecision { Token = token });
         }
     }
 
     /// <summary>Revokes every token with this name. Writers that were partitioned may each have created one.</summary>
     /// <returns>Empty when no token has the name.</returns>
-    /// <exception cref="InvalidDataException">A writer would ignore the revocation.</exception>
-    public List<ClusterDecision> Revoke(string name)
-    {
-        var named = All.FindAll(token => token.Name == name);
-        // Only unnamed tokens need all writers upgraded: an older writer accepts no named token anyway.
-        if (named.Exists(IsUnnamed) && FindOlderWriter() is { } older) throw new InvalidDataException(older.Message);
-        return named.ConvertAll(token =>
-            _decisions.Decide(new ClusterDecision { Token = new TokenRecord(token) { IsRevoked = true } }));
-    }
+    public List<ClusterDecision> Revoke(string name) => All.FindAll(token => token.Name == name).ConvertAll(token =>
+        _decisions.Decide(new ClusterDecision { Token = new TokenRecord(token) { IsRevoked = true } }));
 
     private string? FindMistake(TokenRecord token)
     {

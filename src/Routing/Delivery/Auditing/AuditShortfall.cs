@@ -52,7 +52,7 @@ internal sealed record AuditShortfall(
             var rows = ledger.Where(row => row.Destination == hours.Key).ToList();
             var recentRows = rows.Where(row => row.Hour is null || row.Hour >= earliest - DatedAheadMax).ToList();
 
-            // Older nodes and RabbitMQ do not report the streams of their dead letters.
+            // RabbitMQ does not report the streams of its dead letters.
             var known = letters.Where(count => count.Destination == hours.Key).Sum(count => count.Lines);
             var unknown = rows.Sum(row => row.DeadLetters.Lines) - known;
             var undelivered = recentRows.Sum(CountUndelivered)

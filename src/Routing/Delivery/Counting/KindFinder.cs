@@ -266,9 +266,8 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     {
         public ulong Key { get; } = EntrySource.GetKey(Stream);
 
-        /// <summary>The service's Compose project or namespace, and its name. If Weir up to 0.8.0 named the service
-        /// differently, this is the former name, because evaluators of all releases remember the service's errors under
-        /// it.</summary>
+        /// <summary>The service's Compose project or namespace, and its name. If the service has a former name, this is
+        /// that name, because evaluators remember the service's errors under it.</summary>
         public ServiceIdentity Service { get; } = new(
             FaultText.Cut(ServiceIdentity.GetScope(Stream), CountLimits.ScopeLengthMax),
             FaultText.Cut(ServiceName.FindFormer(Stream) ?? ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax));

@@ -10,17 +10,16 @@ namespace Weir.Routing.Delivery.Counting;
 /// lines.</param>
 internal readonly record struct KindKey(int Version, ulong? Fingerprint, string Service)
 {
-    /// <summary>The fields that follow the fingerprint. Null if the key has no fingerprint, or if the node or the
-    /// evaluator runs 0.5.0.</summary>
+    /// <summary>The fields that follow the fingerprint. Null if the key has no fingerprint, or the counter does not ask
+    /// for details.</summary>
     public KindDetails? Details { get; init; }
 
-    /// <summary>The service's Compose project or namespace. Empty if the lines have none, or the node is older than
-    /// 0.10.0.</summary>
+    /// <summary>The service's Compose project or namespace. Empty if the lines have none.</summary>
     public string Scope { get; init; } = "";
 
-    /// <summary>Returns the fingerprint that Weir 0.5.0 computed for the entry, because an evaluator of that release
-    /// remembers errors by it. If 0.5.0 computed none, such an evaluator gets the current fingerprint. A later
-    /// evaluator then gets 0, and reads the current fingerprint from <see cref="Details"/>.</summary>
+    /// <summary>Returns the entry's former fingerprint, by which stored records can remember the error. If it has none,
+    /// a counter without details gets the current fingerprint. Other counters then get 0, and the evaluator reads the
+    /// current fingerprint from <see cref="Details"/>.</summary>
     public static ulong GetFingerprint(
         LineCounter counter, in ErrorIdentity identity, ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
@@ -28,8 +27,7 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
         return former != 0 || counter.Spec.ListsDetails ? former : identity.Base;
     }
 
-    /// <summary>Lists the keys that report a service. Both forms are sent, because an evaluator before 0.10.0 ignores
-    /// the key with a scope.</summary>
+    /// <summary>Lists the keys that report a service: one with its scope, and one without.</summary>
     public KindKey[] ListServiceKeys(string scope) => scope.Length == 0 ? [this] : [this, this with { Scope = scope }];
 
     public string Format()
@@ -38,7 +36,7 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
         return string.Create(CultureInfo.InvariantCulture, $"{Version} {Fingerprint:x16}{details} {Service}");
     }
 
-    /// <returns>Null for any other group, such as that of a node of 0.4.0, which only counts the lines.</returns>
+    /// <returns>Null for any other group.</returns>
     public static KindKey? Parse(string group)
     {
         var parts = group.Split(' ', 3);
@@ -66,14 +64,14 @@ internal sealed class KindDetails(ErrorIdentity identity)
 
     public ErrorIdentity Identity => identity;
 
-    /// <summary>From <see cref="ErrorFingerprint.GetFormerKind"/>; 0 from a node of 0.6.0.</summary>
+    /// <summary>From <see cref="ErrorFingerprint.GetFormerKind"/>.</summary>
     public ulong FormerKind { get; init; }
 
-    /// <summary>The service's current name, if <see cref="KindKey.Service"/> is the name from an earlier release, under
-    /// which the service's errors are known. Otherwise empty.</summary>
+    /// <summary>The service's current name, if <see cref="KindKey.Service"/> is its former name, under which the
+    /// service's errors are known. Otherwise empty.</summary>
     public string RenamedService { get; init; } = "";
 
-    /// <summary>The service name that release 0.9.0, and no other, gave to this pod; empty if there is none.</summary>
+    /// <summary>The former service name of this pod, from its whole name; empty if there is none.</summary>
     public string FormerWorkload { get; init; } = "";
 
     /// <summary>The Kubernetes workload of the pod that wrote the lines, if the service is named after a label instead,

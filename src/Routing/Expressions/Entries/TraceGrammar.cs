@@ -132,8 +132,8 @@ internal struct TraceGrammar
     }
 
     /// <summary>Adds a line that <see cref="TryContinue"/> has rejected, if it fits one of the
-    /// <see cref="LoggerLayouts"/>. <see cref="Read"/> does not use these layouts, so that error fingerprints match
-    /// those of earlier releases.</summary>
+    /// <see cref="LoggerLayouts"/>. <see cref="Read"/> does not use these layouts, so that error fingerprints match the
+    /// stored ones.</summary>
     public bool TryContinueLayout(LineShape shape, ReadOnlySpan<byte> line)
     {
         if (!IsOpen) return false;

@@ -6,7 +6,7 @@ namespace Weir.Routing.Expressions.Filters;
 internal sealed record LineIdentity(string DisplayName, string? Scope, string? Pod, string? File, string? Host);
 
 /// <summary>Computes the <see cref="LineIdentity"/> of the lines of one answer, once for each stream and pod. Runs on
-/// the node that merges the answers, so that lines from older nodes get the same names. Not thread-safe.</summary>
+/// the node that merges the answers. Not thread-safe.</summary>
 internal sealed class LineIdentities
 {
     /// <summary>The cache is cleared when it reaches this size, because a tail can run for weeks.</summary>

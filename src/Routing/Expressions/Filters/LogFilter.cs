@@ -30,10 +30,6 @@ internal sealed record LogFilter
     /// <summary>Whether the query mentions the label <see cref="LineLevels.Detected"/>.</summary>
     public bool DetectsLevel { get; init; }
 
-    /// <summary>Whether the filter has wildcards, alternatives, comparisons or dotted names, which older nodes read as
-    /// plain text.</summary>
-    public bool HasOperators { get; init; }
-
     /// <summary>The id from <c>error_kind=ID</c>. Only <see cref="ParseSearch"/> sets it. The caller applies it,
     /// because the test needs whole entries.</summary>
     public ulong? ErrorKind { get; init; }
@@ -43,9 +39,6 @@ internal sealed record LogFilter
     public IReadOnlyList<ulong> ExcludedKinds { get; init; } = [];
 
     public bool SelectsErrorKinds => ErrorKind is not null || ExcludedKinds.Count > 0;
-
-    /// <summary>Whether the filter has a term <c>service=SCOPE/NAME</c>.</summary>
-    public bool HasScopedService => Fields.Any(term => term.ShownService?.HasScope == true);
 
     /// <summary>Selects streams by <see cref="StreamOrigin.GetHost"/>; null selects all.</summary>
     public Func<string, bool>? AcceptsHost { get; init; }

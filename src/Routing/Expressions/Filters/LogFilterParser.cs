@@ -27,7 +27,6 @@ internal sealed class LogFilterParser(string text)
     private readonly List<ulong> _excludedKinds = [];
     private int _levels = LogFilter.AllLevels;
     private int _at;
-    private bool _hasOperators;
     private ulong? _errorKind;
 
     /// <summary>Whether the term <c>error_kind=ID</c> is allowed. If not, it is a syntax error.</summary>
@@ -58,7 +57,7 @@ internal sealed class LogFilterParser(string text)
 
         return new LogFilter
         {
-            Texts = _texts, Fields = _fields, Levels = _levels, HasOperators = _hasOperators, ErrorKind = _errorKind,
+            Texts = _texts, Fields = _fields, Levels = _levels, ErrorKind = _errorKind,
             ExcludedKinds = _excludedKinds,
         };
     }
@@ -129,7 +128,6 @@ internal sealed class LogFilterParser(string text)
             if (alternatives.Length > TermsMax) throw Fault(start, $"a term has more than {TermsMax} alternatives");
             _texts.Add(new TextTerm([.. alternatives.Select(TextPattern.CreateWord)], isNegated));
             _words.Add((_at - word.Length, word));
-            _hasOperators |= HasOperator(word);
         }
     }
 
@@ -178,7 +176,6 @@ internal sealed class LogFilterParser(string text)
             return false;
         }
 
-        _hasOperators |= mayBeWord || isWildcard;
         return true;
     }
 

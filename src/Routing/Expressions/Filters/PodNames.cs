@@ -35,8 +35,8 @@ internal static partial class PodNames
 
     private const string AnyTaskId = "-????????";
 
-    /// <summary>Eight-letter words that never count as a task id at the end of a pod name. Weir 0.10.0 knew only these
-    /// words, and removed any other suffix of this length from a pod name as an id.</summary>
+    /// <summary>Eight-letter words that never count as a task id at the end of a pod name. Former names spare only
+    /// these words, and lack any other suffix of this length.</summary>
     private const string Words = "consumer|database|debugger|exporter|frontend|importer|keycloak|launcher|listener"
         + "|migrator|netshoot|operator|postgres|producer|rabbitmq|receiver|registry";
 
@@ -71,28 +71,29 @@ internal static partial class PodNames
         return isStatic ? pod[..^ofNode.Length] : null;
     }
 
-    /// <summary>Returns the workload by the rules of earlier releases: Weir 0.9.0 did not recognize task ids, and
-    /// 0.10.0 mistook some words for them.</summary>
+    /// <summary>Returns the workload by the former rules, which stored names follow. One did not recognize task ids,
+    /// and the other mistook some words for them.</summary>
     public static string GetFormerWorkload(string pod) => pod[..MeasureFormerWorkload(pod)];
 
-    /// <returns>The name without its last word, if Weir 0.10.0 mistook that word for an id; otherwise null.</returns>
+    /// <returns>The name without its last word, if the former rule mistook that word for an id; otherwise
+    /// null.</returns>
     public static string? FindFormerTask(string pod) => FindLastWord(pod) is { } start ? pod[..start] : null;
 
-    /// <summary>Whether <paramref name="name"/> is a name that an earlier release gave to the service of a long-lived
-    /// pod: the pod's whole name, or that name without the last word that Weir 0.10.0 mistook for an id.</summary>
+    /// <summary>Whether <paramref name="name"/> is a former name of the service of a long-lived pod: the pod's whole
+    /// name, or that name without the last word that the former rule mistook for an id.</summary>
     /// <param name="group">From <see cref="GetGroup"/>. For a long-lived pod, it is the pod's name.</param>
     public static bool IsFormerName(string name, string group) =>
         group.StartsWith(name, StringComparison.Ordinal) && (group == name || FindFormerTask(group) == name);
 
     /// <summary>Whether <paramref name="name"/> names one run of a task, for which a scheduler such as Airflow or
-    /// Jenkins starts a new pod each time. Weir 0.9.0 listed each run under its own name.</summary>
+    /// Jenkins starts a new pod each time. Filters and silences can still name single runs.</summary>
     /// <param name="group">The pattern for the names of the task's pods, from <see cref="GetGroup"/>.</param>
     public static bool IsRunOf(string name, string group)
     {
         if (!IsOfTask(group)) return false;
         var task = GetWorkloadOfGroup(group);
         if (!name.StartsWith($"{task}-", StringComparison.Ordinal)) return false;
-        // Try the name with a dummy suffix too, because Weir 0.9.0 cut off the last random part of a Jenkins pod's
+        // Try the name with a dummy suffix too, because a former name can lack the last random part of a Jenkins pod's
         // name, and the hash of an Argo pod's name.
         string[] pods = [name, $"{name}-bbbbb", $"{name}-1234567890"];
         return pods.Any(pod => FindTask(pod) == task);
@@ -122,10 +123,6 @@ internal static partial class PodNames
     public static string GetWorkloadOfGroup(string group) =>
         IsGenerated(group) || IsOfTask(group) ? group[..group.LastIndexOf('-')] : GetWorkload(group);
 
-    /// <inheritdoc cref="FindWorkload"/>
-    public static string? FindWorkloadOfGroup(string group, string host) =>
-        IsGenerated(group) || IsOfTask(group) ? GetWorkloadOfGroup(group) : FindWorkload(group, host);
-
     /// <returns>A search filter for the lines of the workload's pods, whether <c>pod</c> is a label or metadata.
     /// </returns>
     public static string CreateFilter(string space, string workload) =>
@@ -144,8 +141,7 @@ internal static partial class PodNames
         string CreateAlternative(string group)
         {
             if (IsGenerated(group)) return CreateGeneratedPattern(GetWorkloadOfGroup(group));
-            // Match all runs of a task. A node of release 0.9.0 reports the name of one pod as the group, so such a
-            // name counts too.
+            // Match all runs of a task. The group can also be the name of one pod.
             if (IsOfTask(group) || FindTask(group) is not null)
                 return $"{Regex.Escape(GetWorkloadOfGroup(group))}({TaskId}|{RunId})";
             return group != workload && GetWorkload(group) == workload ? name + Ordinal : Regex.Escape(group);

@@ -48,9 +48,8 @@ internal static partial class ServiceName
         return FindWorkload(stream) ?? FindSwarmService(stream) ?? Of(stream);
     }
 
-    /// <summary>Returns the service name that Weir used up to 0.8.0, which grouped instances of systemd templates under
-    /// their job, and pods under their container. Error ids, silences and the record of known errors can still have
-    /// that name.</summary>
+    /// <summary>Returns the former service name, which groups instances of systemd templates under their job, and pods
+    /// under their container. Error ids, silences and the record of known errors can still have that name.</summary>
     /// <returns>Null if <see cref="OfErrors"/> has not changed for this stream.</returns>
     public static string? FindFormer(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
@@ -76,10 +75,10 @@ internal static partial class ServiceName
         return IsNamedAfterPodContainer(stream) && PodNames.IsLasting(pod) ? pod : null;
     }
 
-    /// <summary>Returns the name that earlier releases gave to a pod's service. Weir 0.9.0 used the whole pod name if
-    /// Kubernetes had not generated it, and 0.10.0 removed some last words. Filters, error ids, silences and receivers
-    /// can still have these names.</summary>
-    /// <returns>Null if earlier releases used the same name as this release.</returns>
+    /// <summary>Returns the former name of a pod's service: the whole pod name if Kubernetes has not generated it, or
+    /// that name without its last word. Filters, error ids, silences and receivers can still have these
+    /// names.</summary>
+    /// <returns>Null if the former name is the current one.</returns>
     public static string? FindFormerWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
         if (!IsNamedAfterPodContainer(stream)) return null;

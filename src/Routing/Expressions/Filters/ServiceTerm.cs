@@ -20,8 +20,6 @@ internal sealed class ServiceTerm(FieldCondition condition, string value)
     // does not select the whole project shop.
     private readonly int _slash = value.IndexOf('/');
 
-    public bool HasScope => _slash > 0;
-
     /// <summary>Text that the name of every matching pod contains; null for a pattern.</summary>
     public string? Required => condition.Exact?[(_slash + 1)..];
 

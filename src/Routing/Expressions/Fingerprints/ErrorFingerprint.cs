@@ -13,7 +13,7 @@ internal static class ErrorFingerprint
     public const int Version = 1;
 
     /// <summary>The revision of the rules that group errors. It is increased when errors are split differently but keep
-    /// their <see cref="ErrorIdentity.Base"/>. It was 0 up to Weir 0.6.0.</summary>
+    /// their <see cref="ErrorIdentity.Base"/>.</summary>
     public const int Revision = 2;
 
     /// <summary>The most characters in the title of an error.</summary>
@@ -38,13 +38,13 @@ internal static class ErrorFingerprint
         return identity;
     }
 
-    /// <summary>Returns the kind that Weir 0.6.0 computed for an entry. That release began a new entry at a line in one
-    /// of the <see cref="LoggerLayouts"/>, did not join words to a path, and did not hash the cause.</summary>
+    /// <summary>Returns an entry's former kind, which stored silences can have. Its rules begin a new entry at a line
+    /// in one of the <see cref="LoggerLayouts"/>, do not join words to a path, and do not hash the cause.</summary>
     public static ulong GetFormerKind(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         var joiner = default(EntryJoiner);
-        // Duplicate a one-line exception without frames, because Weir 0.6.0 joined its repetitions into one entry. The
-        // id of a single such exception has not changed.
+        // Duplicate a one-line exception without frames, because the former rules join its repetitions into one entry.
+        // The id of a single such exception has not changed.
         var isBare = !entry.Contains((byte)'\n')
             && StackTraces.Classify(new LinePrefix(entry).Text) == TracePart.Exception;
         var former = isBare ? (byte[])[.. entry, (byte)'\n', .. entry] : entry;
@@ -66,7 +66,7 @@ internal static class ErrorFingerprint
         return Read(entry, metadata, ref unused, null);
     }
 
-    /// <summary>Returns the fingerprint that Weir 0.5.0 computed for an entry. That release began a new entry at the
+    /// <summary>Returns an entry's former fingerprint, which stored errors can have. Its rules begin a new entry at the
     /// first line for which <see cref="EntryJoiner.IsExtended"/> is true.</summary>
     /// <returns>0 if the lines before that line were not an error by themselves.</returns>
     public static ulong OfFormerEntry(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
@@ -76,8 +76,8 @@ internal static class ErrorFingerprint
         {
             if (!joiner.Add(entry[range]) || !joiner.IsExtended) continue;
             using var first = PlainText.StripColours(TakeLine(entry));
-            // Trim the colon, because Weir 0.5.0 did not treat a line that ends with Python's traceback heading as an
-            // error.
+            // Trim the colon, because the former rules do not treat a line that ends with Python's traceback heading as
+            // an error.
             var level = LineShape.Read(first.Bytes.TrimEnd((byte)':')).Level;
             var wasError = level >= LineLevel.Warn;
             return wasError ? Of(entry[..(range.Start.Value - 1)], metadata) : 0;

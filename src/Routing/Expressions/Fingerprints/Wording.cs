@@ -112,7 +112,7 @@ internal struct Wording
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out hash);
 
     /// <summary>Clears the words, so that an exception that is found later can replace them. It also turns off
-    /// <see cref="PathJoining.Leading"/>, to keep the ids that earlier releases gave to such exceptions.</summary>
+    /// <see cref="PathJoining.Leading"/>, to keep the stored ids of such exceptions.</summary>
     public void Restart() => this = Joining == PathJoining.All ? new Wording { Joining = Joining } : default;
 
     public void Add(ulong word)
@@ -179,7 +179,7 @@ internal struct Wording
         return text.ToString();
     }
 
-    /// <summary>Formats the cause and the path kind. They are kept out of <see cref="Format"/>, whose text older nodes
+    /// <summary>Formats the cause and the path kind. They are kept out of <see cref="Format"/>, whose text evaluators
     /// parse.</summary>
     public readonly string? FormatMarks() => Cause == 0 && PathKind == 0 ? null
         : string.Create(CultureInfo.InvariantCulture, $"{Cause:x}-{_causeWords:x}-{PathKind:x}-{(IsPathData ? 1 : 0)}");

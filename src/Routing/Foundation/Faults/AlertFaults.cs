@@ -107,18 +107,11 @@ internal static class AlertFaults
         Remedy = "give all writers the same alerting block, rule files and WEIR_NOTIFY_URL",
     };
 
-    public static readonly FaultKind OlderNode = new("alert.older_node", FaultLevel.Note)
+    public static readonly FaultKind RulesUnread = new("alert.older_node", FaultLevel.Note)
     {
-        Meaning = "A node's release is too old to count lines for the rules. Absence rules fire without them.",
-        Cause = "alert rules do not see the lines of {subject}, which runs an older release",
-        Remedy = "upgrade the nodes that `weir alerts` names",
-    };
-
-    public static readonly FaultKind ErrorsUnseen = new("alert.errors_unseen", FaultLevel.Note)
-    {
-        Meaning = "A node runs release 0.4.0, which cannot tell kinds of errors apart. Its lines count for all rules "
-            + "except those with `new = true`.",
-        Cause = "new errors on {subject} are not announced, because it runs an older release",
+        Meaning = "A rule uses syntax that a node's version lacks, so its lines are not counted. Absence rules fire "
+            + "without them.",
+        Cause = "alert rules do not see the lines of {subject}, because its version cannot read them all",
         Remedy = "upgrade the nodes that `weir alerts` names",
     };
 

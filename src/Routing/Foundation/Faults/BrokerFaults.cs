@@ -103,16 +103,6 @@ internal static class BrokerFaults
         Runbook = "WeirDeliveryLate",
     };
 
-    public static readonly FaultKind OlderWriter = new("broker.older_writer", FaultLevel.Error)
-    {
-        Meaning = "A writer of 0.1 owns shards that newer nodes publish to.",
-        Cause = "it owns {shards:shard} and does not read the queues of newer nodes, so their data for these shards "
-            + "stays in the broker",
-        Remedy = "upgrade it to deliver the backlog[[, or let the newer writers take its shards: `weir drain "
-            + "{drain}`]]",
-        Runbook = "WeirDeliveryLate",
-    };
-
     public static readonly FaultKind Abandoned = new("broker.abandoned", FaultLevel.Warning)
     {
         Meaning = "The node used RabbitMQ before, and was started without it.",

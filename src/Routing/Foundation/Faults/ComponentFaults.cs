@@ -65,14 +65,6 @@ internal static class ComponentFaults
             + "which they are read, set action_on_failure to skip",
     };
 
-    public static readonly FaultKind Unclassified = new("component.unclassified", FaultLevel.Error)
-    {
-        Meaning = "A problem that was reported as text without a code, as nodes of 0.3.0 and earlier do. It is a "
-            + "warning if the component is only degraded.",
-        Cause = "{cause}",
-        Remedy = "{remedy}",
-    };
-
     public static readonly FaultKind Lagging = new("source.lagging", FaultLevel.Error)
     {
         Meaning = "Data that the source saw a minute ago is still unread, and the unread amount has not fallen. It "

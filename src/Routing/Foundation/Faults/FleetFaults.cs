@@ -195,20 +195,4 @@ internal static class FleetFaults
             + "forget {stopped_id}`]]",
         Runbook = "WeirWriterRefusesHosts",
     };
-
-    public static readonly FaultKind OlderWriter = new("fleet.older_writer", FaultLevel.Error)
-    {
-        Meaning = "Tokens were revoked, but a writer of 0.2.0 still accepts them.",
-        Cause = "the writer {subject} runs a release without named tokens and token revocation, so revoked tokens "
-            + "still work there",
-        Remedy = "upgrade it, or if it is gone for good, run `weir cluster forget {id}`",
-    };
-
-    public static readonly FaultKind OlderHosts = new("fleet.older_hosts", FaultLevel.Warning)
-    {
-        Meaning = "An endpoint has a policy that nodes of 0.2.0 do not apply.",
-        Cause = "nodes of an older release ignore backlog limits and other_tenants = \"skip\", and block when their "
-            + "spool is full",
-        Remedy = "upgrade {subject}[[ and {others} more]]",
-    };
 }

@@ -5,7 +5,7 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>The ways in which a node's process can be started. The names are sent between nodes.</summary>
 internal enum InstallationKind
 {
-    /// <summary>The fault does not name its installation, as with faults from Weir 0.11.0 and earlier.</summary>
+    /// <summary>The fault does not name its installation.</summary>
     Unknown,
 
     /// <summary>A terminal, a script, or a supervisor that Weir does not recognize.</summary>
@@ -45,10 +45,6 @@ internal sealed record Installation(InstallationKind Kind)
 
     private const string KindFact = "runs_as", UnitFact = "service_unit", UserFact = "service_user";
     private const string FileFact = "environment_file", DropInsFact = "drop_ins", PodmanFact = "in_podman";
-
-    /// <summary>This fact and <see cref="Fault.InPod"/> are the only facts about the installation that Weir 0.11.0
-    /// sends and reads.</summary>
-    private const string InContainer = "in_container";
 
     public static Installation Unknown { get; } = new(InstallationKind.Unknown);
 
@@ -97,12 +93,7 @@ internal sealed record Installation(InstallationKind Kind)
     /// <returns>The installation of the node that has the fault.</returns>
     public static Installation Read(Fault fault)
     {
-        if (!Enum.TryParse<InstallationKind>(fault[KindFact], out var kind))
-        {
-            kind = fault[Fault.InPod].Length > 0 ? InstallationKind.Pod
-                : fault[InContainer].Length > 0 ? InstallationKind.Container : InstallationKind.Unknown;
-        }
-
+        if (!Enum.TryParse<InstallationKind>(fault[KindFact], out var kind)) kind = InstallationKind.Unknown;
         return new Installation(kind)
         {
             Unit = fault[UnitFact],
@@ -120,7 +111,6 @@ internal sealed record Installation(InstallationKind Kind)
         if (!fault.Kind.DependsOnInstallation || fault[KindFact].Length > 0) return fault;
         return fault.With(KindFact, Kind.ToString())
             .With(Fault.InPod, Kind == InstallationKind.Pod)
-            .With(InContainer, Kind == InstallationKind.Container)
             .With(PodmanFact, IsPodman)
             .With(UnitFact, Unit)
             .With(UserFact, HasUnit ? User : null)

@@ -100,6 +100,15 @@ internal static class NodeFaults
         Remedy = "after an upgrade, restart the node",
     };
 
+    public static readonly FaultKind UpgradeNeeded = new("node.upgrade_needed", FaultLevel.Warning)
+    {
+        Meaning = "A node's version is below the minimum for this fleet. Its data is delivered or waits. Searches "
+            + "leave it out, its backlog cannot be moved or discarded, and it may ignore settings and revocations.",
+        Cause = "it runs an unsupported version[[, below {minimum}]], so searches leave it out, and its problems and "
+            + "alerts may be missing",
+        Remedy = "upgrade this node; `weir nodes` lists the versions",
+    };
+
     public static readonly FaultKind ShortHostName = new("node.short_host_name", FaultLevel.Note)
     {
         Meaning = "Only in `weir doctor` and the log: the storage is from 0.10.0 or earlier, so labels keep the host "

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
@@ -21,13 +22,17 @@ internal enum CommandScope : byte
 /// <summary>A <c>weir</c> command in a remedy or a hint. <see cref="CallerOptions"/> adds the user's own options to it,
 /// such as <c>--addr</c>.</summary>
 /// <param name="Line">Such as <c>weir lanes resume</c>. Add values with <see cref="With"/>, which quotes them.</param>
-internal sealed record SuggestedCommand(string Line, CommandScope Scope)
+internal sealed partial record SuggestedCommand(string Line, CommandScope Scope)
 {
     /// <summary>Creates a command, and looks up its scope in the <see cref="CommandCatalogue"/>.</summary>
     public SuggestedCommand(string line)
         : this(line, CommandCatalogue.FindScope(line))
     {
     }
+
+    /// <summary>Lists the commands that a text has in backticks, for an API error that does not list them.</summary>
+    public static IEnumerable<string> FindAll(string text) =>
+        InBackticks().Matches(text).Select(command => command.Groups[1].Value);
 
     public SuggestedCommand With(params IEnumerable<string> arguments) =>
         this with { Line = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend(Line)) };
@@ -38,4 +43,7 @@ internal sealed record SuggestedCommand(string Line, CommandScope Scope)
 
     /// <summary>Returns the command in backticks, as it appears in a sentence.</summary>
     public override string ToString() => $"`{Line}`";
+
+    [GeneratedRegex("`(weir [^`]+)`")]
+    private static partial Regex InBackticks();
 }

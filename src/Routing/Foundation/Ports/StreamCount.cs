@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Routing.Foundation.Ports;
 
@@ -48,13 +49,13 @@ public sealed record CountedStream(
 /// <param name="Hash">As in <see cref="StreamCount"/>.</param>
 public readonly record struct CountedHour(int Hour, long Entries, long Hash)
 {
-    /// <summary>When late lines of this hour were sent. Null if all lines were sent soon after their timestamps, or if
-    /// the node runs Weir 0.6.0.</summary>
+    /// <summary>When late lines of this hour were sent. Null if all lines were sent soon after their
+    /// timestamps.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LateDelivery? Late { get; init; }
 
     /// <summary>Describes the newest of the hour's counted entries, for audits. Null if the hour has had no new entries
-    /// lately, or if the node runs Weir 0.9.0.</summary>
+    /// lately.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StreamEdge? Edge { get; init; }
 }
@@ -86,24 +87,20 @@ public sealed record CountedLetters(
 /// <summary>The stream counts of one node.</summary>
 /// <param name="Others">The entries of streams that were not counted separately, because there were too many
 /// streams.</param>
-public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Others)
+public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Others) : CountFlags
 {
     /// <summary>Since when the node has delivered as it does now: alone, through a broker, or as a member of its
-    /// cluster. Unix milliseconds; 0 from an older version.</summary>
+    /// cluster. Unix milliseconds.</summary>
     public long TopologySinceMs { get; init; }
 
     /// <summary>Whether the counts include lines from before <see cref="TopologySinceMs"/>.</summary>
     public bool HasEarlierLines { get; init; }
 
-    /// <summary>False from a node of 0.6.0, which selects hours only by the timestamps of their lines.</summary>
-    public bool CoversLateLines { get; init; }
-
     /// <summary>The entries that no <see cref="CountedHour.Edge"/> describes were read before this time, in Unix
-    /// nanoseconds. 0 from a node of 0.9.0.</summary>
+    /// nanoseconds.</summary>
     public long EdgesSince { get; init; }
 
-    /// <summary>The counts of dead letters by stream and hour. Null if they were not requested, or if the node runs
-    /// Weir 0.10.0.</summary>
+    /// <summary>The counts of dead letters by stream and hour. Null if they were not requested.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CountedLetters>? DeadLetters { get; init; }
 }

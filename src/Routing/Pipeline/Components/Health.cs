@@ -25,14 +25,8 @@ public enum HealthState : byte
 /// <summary>The state of a component, and since when.</summary>
 public sealed record Health(HealthState State, string Message, DateTimeOffset Since)
 {
-    /// <summary>The faults, one for each code, worst first. An unhealthy, blocked or degraded state that was reported
-    /// as text has one unclassified fault.</summary>
-    internal IReadOnlyList<Fault> Faults
-    {
-        get => field ?? (State is HealthState.Unhealthy or HealthState.Blocked or HealthState.Degraded
-            ? [CreateUnclassified()] : []);
-        private init;
-    }
+    /// <summary>The faults, one for each code, worst first.</summary>
+    internal IReadOnlyList<Fault> Faults { get; private init; } = [];
 
     /// <summary>Derives the state and the message from the worst fault.</summary>
     /// <param name="activity">The message if no fault affects the state.</param>
@@ -44,8 +38,7 @@ public sealed record Health(HealthState State, string Message, DateTimeOffset Si
     {
         var all = Fault.Merge(faults.Select(fault => fault with { Since = fault.Since ?? now }).Concat(Faults));
         if (all is not [var worst, ..]) return this;
-        if (worst.Effect == HealthEffect.None || worst.Kind == ComponentFaults.Unclassified)
-            return this with { Faults = all };
+        if (worst.Effect == HealthEffect.None) return this with { Faults = all };
         var state = worst.Effect switch
         {
             HealthEffect.Degraded => HealthState.Degraded,
@@ -69,10 +62,4 @@ public sealed record Health(HealthState State, string Message, DateTimeOffset Si
         other is not null && State == other.State && Message == other.Message && Since == other.Since;
 
     public override int GetHashCode() => (State, Message, Since).GetHashCode();
-
-    private Fault CreateUnclassified() => ComponentFaults.Unclassified.Create().With("cause", Message) with
-    {
-        Level = State == HealthState.Degraded ? FaultLevel.Warning : FaultLevel.Error,
-        Since = Since,
-    };
 }

@@ -24,12 +24,6 @@ public static class TargetGroups
         TryRead(text, isYaml: false, extra, out targets, out problem, out _);
 
     /// <inheritdoc cref="TryReadJson"/>
-    public static bool TryReadYaml(
-        string text, (string Name, string Value) extra,
-        out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem) =>
-        TryRead(text, isYaml: true, extra, out targets, out problem, out _);
-
-    /// <inheritdoc cref="TryReadJson"/>
     /// <param name="warning">Describes input that was ignored, and how to fix it. Empty if nothing was ignored.</param>
     public static bool TryRead(
         string text, bool isYaml, (string Name, string Value) extra,

@@ -73,7 +73,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private int _pageSeries; // the number of kept and dropped samples in the last successful scrape
 
     /// <summary>The number of series whose labels are cached, including those that ended recently.</summary>
-    public int SeriesKnown => _table.Count;
+    internal int SeriesKnown => _table.Count;
 
     /// <summary>Whether the response has more samples than the limit allows.</summary>
     public bool HasTooMany { get; private set; }

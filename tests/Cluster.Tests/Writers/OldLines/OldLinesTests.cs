@@ -60,20 +60,22 @@ public sealed class OldLinesTests(ITestOutputHelper output)
     [InlineData(true, false)]
     [InlineData(true, true)]
     [Needs(Need.FormerRelease)]
-    public Task A_downgrade_in_mid_push_loses_nothing(bool hasWriter, bool isOfWriter) =>
+    public Task An_upgrade_in_mid_push_loses_nothing(bool hasWriter, bool isOfWriter) =>
         TrialFleet.TryAsync(output, async fleet =>
         {
             using var loki = new DefaultLoki(fleet.Sinks[0]);
             var trial = new OldLinesTrial(fleet, isPromtail: false);
             await trial.CreateAsync(hasWriter);
+            var node = isOfWriter ? trial.Pusher : trial.Host;
+            var current = node.Program;
+            node.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
             await BeginAsync(Situation.ThreeDays, trial, loki);
 
-            var node = isOfWriter ? trial.Pusher : trial.Host;
-            node.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+            node.Program = current;
             await InterruptAsync(Halt.Restart, node);
 
             await SeeAsync(loki, trial.Written);
-        }, "downgrade");
+        }, "upgrade");
 
     private static async Task BeginAsync(Situation situation, OldLinesTrial trial, DefaultLoki loki)
     {

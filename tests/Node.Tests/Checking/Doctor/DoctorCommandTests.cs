@@ -6,6 +6,7 @@ using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Operations;
 using Weir.Node.Tests.Platform.Http.Server;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -24,7 +25,6 @@ public sealed class DoctorCommandTests : OperatorTrial
     [InlineData(HealthState.Degraded, "--check", 1)]
     [InlineData(HealthState.Degraded, "--check=error", 0)]
     [InlineData(HealthState.Unhealthy, "--check=error", 1)]
-    [Provokes("component.unclassified")]
     public async Task A_check_ends_with_1_where_there_is_a_problem(HealthState state, string option, int expected)
     {
         await using var rig = await StartAsync(state);
@@ -32,7 +32,7 @@ public sealed class DoctorCommandTests : OperatorTrial
         var code = await RunAsync(rig, "status", option);
 
         Assert.Equal((expected, ""), (code, Errors.ToString()));
-        Assert.Equal(state != HealthState.Healthy, Output.ToString().Contains("[component.unclassified]"));
+        Assert.Equal(state != HealthState.Healthy, Output.ToString().Contains("[component.crashed]"));
         Assert.DoesNotContain("uptime", Output.ToString(), StringComparison.Ordinal);
     }
 
@@ -75,7 +75,7 @@ public sealed class DoctorCommandTests : OperatorTrial
 
         Assert.Equal((1, ""), (code, Errors.ToString()));
         Assert.Matches(
-            @"(?s)^3 problems:\n.*\[component.unclassified\].*a\.alloy:3:\d+ \[path-matches-nothing\] "
+            @"(?s)^3 problems:\n.*\[component.crashed\].*a\.alloy:3:\d+ \[path-matches-nothing\] "
             + @"\[config.finding\].*\[config.not_reloaded\]", Output.ToString());
     }
 
@@ -202,8 +202,10 @@ public sealed class DoctorCommandTests : OperatorTrial
     private static async Task<ClusterRig> StartAsync(HealthState state)
     {
         var rig = await ClusterRig.StartAsync();
-        rig.Beside.Add(new ComponentState(
-            "loki.echo.e", "loki.echo", new Health(state, "it is so", DateTimeOffset.UnixEpoch), [], null, null, null));
+        var level = state == HealthState.Degraded ? FaultLevel.Warning : FaultLevel.Error;
+        Fault[] faults = state == HealthState.Healthy ? [] : [ComponentFaults.Crashed.Create() with { Level = level }];
+        var health = Health.Create(faults, "", DateTimeOffset.UnixEpoch);
+        rig.Beside.Add(new ComponentState("loki.echo.e", "loki.echo", health, [], null, null, null));
         rig.Part.Participation.Presence.Changed();
         await rig.UntilAsync("/api/v1/nodes", nodes => nodes[0].GetProperty("components").GetInt32() == 1);
         return rig;

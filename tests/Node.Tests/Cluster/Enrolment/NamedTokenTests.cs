@@ -9,14 +9,12 @@ public sealed class NamedTokenTests
 {
     private readonly ManualTime _time = new();
     private readonly Decisions _decisions;
-    private readonly KnownWriters _writers;
     private readonly TokenRegistry _tokens;
 
     public NamedTokenTests()
     {
         _decisions = new Decisions(_time);
-        _writers = new KnownWriters(new KnownWriter { Id = "self", SupportsTokens = true }, _decisions);
-        _tokens = new TokenRegistry(_decisions, _writers, _time);
+        _tokens = new TokenRegistry(_decisions, _time);
     }
 
     [Fact]
@@ -50,16 +48,8 @@ public sealed class NamedTokenTests
     }
 
     [Fact]
-    [Trait("Kind", "Wording")]
-    public void An_older_writer_blocks_named_tokens_and_revocation_by_role_until_it_is_forgotten()
+    public void Revoking_the_unnamed_tokens_of_one_role_leaves_the_others_active()
     {
-        var older = new KnownWriter { Id = "old", Name = "writer-1" };
-        _writers.Announce(older, []);
-        Assert.Contains("forget old", Assert.Throws<InvalidDataException>(() => _tokens.Add(Create("1"))).Message);
-        Assert.Throws<InvalidDataException>(() => _tokens.Revoke("unnamed-host"));
-        Assert.Null(_tokens.Check("unnamed-host"));
-
-        _writers.Forget(older);
         _tokens.Add(Create("1"));
         _tokens.Revoke("unnamed-host");
 

@@ -22,7 +22,7 @@ public sealed class TokenExpiryTests
     public TokenExpiryTests()
     {
         _decisions = new Decisions(_time);
-        _tokens = new TokenRegistry(_decisions, new KnownWriters(new KnownWriter { Id = "w" }, _decisions), _time);
+        _tokens = new TokenRegistry(_decisions, _time);
         _joins = new RefusedJoins(_decisions, _tokens, _time);
         _check = new EnrolmentCheck(_decisions, _tokens, _joins);
     }

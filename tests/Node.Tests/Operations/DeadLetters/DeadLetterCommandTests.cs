@@ -6,10 +6,10 @@ using Weir.Node.Terminal;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.RabbitMq;
 using Weir.Protocol.Batches;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.DeadLetters;

@@ -187,21 +187,6 @@ public sealed class FleetErrorsTests : SearchTrial
         Assert.Contains("node old", Assert.Single((await GetAsync(a, Day)).Basis.Searched!.Missing));
     }
 
-    [Fact]
-    public async Task An_older_node_is_missing_from_a_search_by_kind_and_from_no_other()
-    {
-        var wire = new EntrySearchTests.OlderWire(_network.Join("old"), isOlder: true, "has_error_kinds");
-        await using var a = await JoinAsync("a", OpenStore());
-        await using var old = await ClusterRig.StartAsync("old", new ClusterLinks(wire) { Name = "old" });
-        await a.UntilAsync("/api/v1/nodes", nodes => nodes.GetArrayLength() == 2);
-
-        var byKind = await a.GetAsync("/api/v1/logs?filter=error_kind=0123456789ab");
-        var byField = await a.GetAsync("/api/v1/logs?filter=error_kind=Timeout");
-
-        Assert.Equal(1, byKind.GetProperty("searched").GetProperty("missing").GetArrayLength());
-        Assert.Equal(0, byField.GetProperty("searched").GetProperty("missing").GetArrayLength());
-    }
-
     /// <summary>The pushes are large enough to have an index, which sees no error in two of them.</summary>
     [Fact]
     public async Task A_trace_is_joined_across_pushes_and_stays_a_warning_under_a_warning()

@@ -83,19 +83,6 @@ public sealed class TenantTotalsTests
     }
 
     [Fact]
-    public void The_totals_outlast_a_later_record_of_the_same_goodbye_by_a_writer_of_0_10_0()
-    {
-        var writer = Stop(new SimulatedWriter(_time, []), "h", Encode(tenants: 1));
-        var older = writer.Decisions.Find("host/h")!.Clone();
-        older.Enrolled.TenantLedger = ByteString.Empty;
-        older.Enrolled.TenantLedgerRunMs = 0;
-
-        writer.Decisions.Decide(older);
-
-        Assert.Equal("t0", Assert.Single(Sum(writer, Hour).Rows).Key);
-    }
-
-    [Fact]
     public void Beyond_the_limit_the_earliest_departures_lose_their_totals_and_are_named()
     {
         var (writer, totals) = (new SimulatedWriter(_time, []), Encode(tenants: 1, padding: 60_000));

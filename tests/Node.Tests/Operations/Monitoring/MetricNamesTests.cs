@@ -5,11 +5,11 @@ using Weir.Node.Sources.Files.Tailing;
 using Weir.Node.Sources.Push;
 using Weir.Node.Spool;
 using Weir.Protocol.Batches;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.RabbitMq;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.Monitoring;

@@ -5,10 +5,10 @@ using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.RabbitMq;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.Nodes;

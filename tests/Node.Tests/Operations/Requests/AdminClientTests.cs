@@ -11,18 +11,18 @@ public sealed class AdminClientTests : OperatorTrial
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_commands_that_an_error_lists_get_the_address(bool isOlder)
+    public async Task The_commands_that_an_error_lists_get_the_address(bool isUnlisted)
     {
         var listed = CommandCatalogue.Nodes.With("bü,ro");
         var text = $"`weir drain` is unknown: see {listed}";
-        await using var server = await LoopbackServer.StartAsync(context => isOlder
+        await using var server = await LoopbackServer.StartAsync(context => isUnlisted
             ? AdminServer.TextAsync(context, 409, text)
             : ErrorResponse.WriteAsync(context, 409, text, CommandCatalogue.Status, listed));
 
         await InvokeAsync(Root(), "lanes", "--addr", $"127.0.0.1:{server.Port}");
 
         Assert.Contains($"`{listed.Line} --addr 127.0.0.1:{server.Port}`", Errors.ToString());
-        Assert.Equal(isOlder, Errors.ToString().Contains("weir drain --addr"));
+        Assert.Equal(isUnlisted, Errors.ToString().Contains("weir drain --addr"));
     }
 
     [Fact]

@@ -177,7 +177,7 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
     {
         var state = new NodeState
         {
-            Name = $"n-{name}", Roles = { IsWriter(name) ? NodeSelf.Writer : NodeSelf.Agent }, ListsServices = true,
+            Name = $"n-{name}", Roles = { IsWriter(name) ? NodeSelf.Writer : NodeSelf.Agent },
         };
         if (name is not ("older" or "olderstopped"))
             state.HasStore = name is not ("stopped" or "backlogged" or "stoppedwriter");

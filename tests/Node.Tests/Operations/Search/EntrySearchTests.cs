@@ -117,24 +117,20 @@ public sealed class EntrySearchTests : SearchTrial
         Assert.Equal(Error, await FindAsync(rig, "disk"));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_entry_may_lie_on_two_nodes_of_either_version(bool isOlder)
+    [Fact]
+    public async Task An_entry_may_lie_on_two_nodes()
     {
         var (network, ofWriter, ofHost) = (new NodeNetwork(), OpenStore(), OpenStore());
         Store(ofWriter, new { job = "j", host = "h" }, [.. Story.Index().Take(3)]);
         Store(ofHost, new { job = "j", host = "h" }, [.. Story.Index().Skip(3)]);
-        var wire = new OlderWire(network.Join("h"), isOlder);
         await using var writer = await ClusterRig.StartAsync(
             "w", new ClusterLinks(network.Join("w")) { Name = "w" }, store: new StoreSearch(ofWriter, Labels));
         await using var host = await ClusterRig.StartAsync(
-            "h", new ClusterLinks(wire) { Name = "h" }, store: new StoreSearch(ofHost, Labels));
+            "h", new ClusterLinks(network.Join("h")) { Name = "h" }, store: new StoreSearch(ofHost, Labels));
         await writer.UntilAsync("/api/v1/nodes", nodes => nodes.GetArrayLength() == 2);
 
         Assert.Equal(Error, await FindAsync(writer, "level=error"));
         Assert.Equal($"{Warning} | {Error}", await FindAsync(writer, "Cart&node=h"));
-        Assert.Equal(isOlder, wire.HasHidden);
     }
 
     [Theory]
@@ -237,22 +233,4 @@ public sealed class EntrySearchTests : SearchTrial
         StoreRoutes.DefaultTenant,
         new PushDecoder(Labels).DecodeJson(
             JsonSerializer.SerializeToUtf8Bytes(new { streams = new[] { new { stream, values } } })));
-
-    /// <summary>Makes a node's answers look like those of 0.4.0, which lack a field.</summary>
-    internal sealed class OlderWire(INodeMessages wire, bool isOlder, string name = "has_entries") : INodeMessages
-    {
-        public bool HasHidden { get; private set; }
-
-        public ValueTask<bool> SendAsync(string? node, ReadOnlyMemory<byte> message, CancellationToken cancel)
-        {
-            var field = message.Span.IndexOf(Encoding.UTF8.GetBytes(name));
-            if (!isOlder || field < 0) return wire.SendAsync(node, message, cancel);
-            var changed = message.ToArray();
-            changed[field] = (byte)'x';
-            HasHidden = true;
-            return wire.SendAsync(node, changed, cancel);
-        }
-
-        public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => wire.ReceiveAsync(cancel);
-    }
 }

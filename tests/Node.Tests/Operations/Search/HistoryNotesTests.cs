@@ -53,19 +53,6 @@ public sealed class HistoryNotesTests : SearchTrial
     }
 
     [Theory]
-    [InlineData(true, false, 1)]
-    [InlineData(true, true, 0)]
-    [InlineData(false, false, 0)]
-    public void An_older_store_that_finds_no_service_gets_a_note(bool selectsService, bool isCurrent, int expected)
-    {
-        var notes = new HistoryNotes(hasStart: false, UnixNanoseconds.ToTime(Sent)) { SelectsService = selectsService };
-
-        notes.Add("a", new SearchPart(IsDone: true, HasStore: true, Lines: [], HasScopes: isCurrent));
-
-        Assert.Equal(expected, notes.List().Count);
-    }
-
-    [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 2)]
     public void Notes_refer_to_the_endpoint_unless_the_store_is_the_endpoint(bool isEndpoint, int referring)

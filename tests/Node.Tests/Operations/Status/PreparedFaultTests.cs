@@ -105,9 +105,8 @@ public sealed partial class PreparedFaultTests : OperatorTrial
                 rig.Beside.AddRange(state.Shown);
                 break;
             case "unreadable file":
-                rig.Beside.Add(new ComponentState("loki.source.file.a", "loki.source.file", new Health(
-                    HealthState.Unhealthy, $"/var/log/a.log: {FileErrors.Text(LibC.ErrorAccess)}", time.GetUtcNow()),
-                    [], null, null, null));
+                var denied = FileFaults.Denied.Create("/var/log/a.log");
+                rig.Beside.Add(ComponentState.Create("loki.source.file.a", denied, time.GetUtcNow()));
                 break;
             case "clock set back":
                 time.Offset = TimeSpan.FromHours(-2);

@@ -15,7 +15,6 @@ public sealed class RemedyTests
         var completed = Remedy.Replace("1f", $"1f {Options}");
 
         Assert.Equal(completed, screen.CompleteRemedy(Remedy, ["weir lanes resume 1f"]));
-        Assert.Equal(completed, screen.CompleteRemedy(Remedy, commands: null)); // from an older node
         Assert.Equal(Remedy, screen.CompleteRemedy(Remedy, []));
         Assert.Equal($"weir logs 'a --addr' --tenant shop {Options}", screen.Suggest("weir logs", "a --addr").Line);
         Assert.Equal($"weir logs --tenant b {Options}", screen.Suggest("weir logs --tenant", "b").Line);

@@ -140,7 +140,7 @@ public sealed class TopFrameTests
                 [
                     .. Enumerable.Range(0, 20).Select(i => new Problem(
                         ProblemLevel.Warning, "a", $"lane {i}", "", "it answers a long text of many words", "mend it",
-                        null)),
+                        null) { RemedySteps = ["mend it"] }),
                 ], new TrafficRates(1, 2, 3, 4), new WaitingAmount(null, 5, 6))
             {
                 Signals = [new("lines", 1, 3, null)],

@@ -98,7 +98,6 @@ public abstract class ManagedHostRig : IAsyncLifetime
         {
             "apply" or "resent" => new() { IsRollback = false, TrialMs = 1000, ConsentMs = 1000 },
             "--yes" => new() { IsRollback = false, TrialMs = 1000 },
-            "--yes by 0.4.0" => new() { TrialMs = 1000 },
             "--trial 0s" => new() { IsRollback = false },
             "automatic rollback" => new() { IsRollback = false, ConsentMs = 1000 },
             "manual rollback" => new() { IsRollback = true, RollbackConsentMs = 1000 },

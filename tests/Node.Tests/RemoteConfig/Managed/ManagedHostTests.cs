@@ -35,11 +35,9 @@ public sealed class ManagedHostTests : ManagedHostRig
     [InlineData("resent", 1, false)]
     [InlineData("automatic rollback", 1, false)]
     [InlineData("manual rollback", 3, false)]
-    [InlineData("rollback by 0.4.0", 3, false)]
     [InlineData("catch-up with a rollback", 3, false)]
     [InlineData("apply", 3, false)]
     [InlineData("--yes", 3, true)]
-    [InlineData("--yes by 0.4.0", 3, true)]
     [InlineData("--trial 0s", 3, true)]
     public async Task A_declined_file_needs_consent_after_a_restart(string kind, long rollout, bool loads)
     {
@@ -178,7 +176,7 @@ public sealed class ManagedHostTests : ManagedHostRig
     public void A_plan_does_not_judge_a_restarting_host_by_its_previous_run(
         MemberCondition condition, int linkedSeconds, string outcome)
     {
-        var host = new Member("h", default, condition, default, new NodeState { SupportsRevisions = true })
+        var host = new Member("h", default, condition, default, new NodeState())
         {
             Age = TimeSpan.FromSeconds(linkedSeconds),
         };

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Weir.Protocol.Batches;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.Cluster.Fleet;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.RabbitMq;
 using Weir.Routing.Tests.RabbitMq;
 
 namespace Weir.Routing.Tests.Cluster.Fleet;

@@ -1,6 +1,6 @@
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.Cluster.Fleet;
 

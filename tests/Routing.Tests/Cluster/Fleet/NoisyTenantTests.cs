@@ -2,11 +2,11 @@ using System.Globalization;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
 using Weir.Routing.Tests.RabbitMq;
 
 namespace Weir.Routing.Tests.Cluster.Fleet;

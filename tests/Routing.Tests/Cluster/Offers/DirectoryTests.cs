@@ -96,17 +96,6 @@ public sealed class DirectoryTests
         Assert.Equal("true", _one.Directories.Disagreement?["policy"]);
     }
 
-    [Fact]
-    public async Task A_writer_of_the_last_release_counts_as_one_that_keeps_everything()
-    {
-        await _one.ApplyAsync(WithPolicy(TenantRule.Skip, new(100, true), "shop"));
-
-        _one.Directories.Known.NoteWriter(
-            "old", new NodeState { Destinations = { new DestinationState { Id = Id, Endpoints = { "a" } } } });
-
-        Assert.Equal((TenantRule.Send, default), (Routes()[0].GetRule("t"), Routes()[0].Limit));
-    }
-
     [Theory]
     [InlineData("remotecfg/loki.write.default", null, "@a")]
     [InlineData("remotecfg/loki.write.default", "a", "@a")]

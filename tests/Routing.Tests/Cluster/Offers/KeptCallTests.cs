@@ -7,13 +7,10 @@ public sealed class KeptCallTests
 {
     private readonly List<string> _stored = [];
 
-    [Theory]
-    [InlineData(false, 2)]
-    [InlineData(true, 10)]
-    public void A_lane_that_offers_every_ten_seconds_keeps_its_call_unless_the_writer_is_older(bool isOlder, int begun)
+    [Fact]
+    public void A_lane_that_offers_every_ten_seconds_keeps_its_call()
     {
         var fleet = CreateFleet();
-        if (isOlder) fleet.Network.Rewrite = said => new WriterMessage(said) { KeepsCallMs = 0 };
 
         fleet.Play(async () =>
         {
@@ -24,7 +21,7 @@ public sealed class KeptCallTests
             }
         });
 
-        Assert.Equal(begun, fleet.Network.CallCount.Begun);
+        Assert.Equal(2, fleet.Network.CallCount.Begun);
         Assert.Equal(Enumerable.Range(0, 10).Select(i => $"host0:{i}"), _stored);
     }
 

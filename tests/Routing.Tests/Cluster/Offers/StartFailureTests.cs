@@ -87,18 +87,15 @@ public sealed class StartFailureTests
         Assert.Equal(Code, Assert.Single(writer.Problems).Code);
     }
 
-    [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 0)]
-    public void A_failed_reload_counts_unless_the_host_has_found_its_file_valid(bool isOlderHost, int problems)
+    [Fact]
+    public void A_failed_reload_does_not_count_if_the_host_has_found_its_file_valid()
     {
         var writer = Start();
         writer.Hear(fault: ConfigurationFaults.LoadFailed.Create("config.alloy").With("error", "typo"));
 
-        if (isOlderHost) writer.HearGoodbye(0);
-        else Stop(writer, "");
+        Stop(writer, "");
 
-        Assert.Equal(problems, writer.Problems.Count);
+        Assert.Empty(writer.Problems);
     }
 
     [Fact]

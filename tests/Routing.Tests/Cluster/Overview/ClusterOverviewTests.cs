@@ -3,8 +3,10 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
+using static Weir.Routing.Tests.Cluster.Overview.ReportedFaults;
 
 namespace Weir.Routing.Tests.Cluster.Overview;
 
@@ -24,7 +26,7 @@ public sealed class ClusterOverviewTests
     {
         var node = NodeNamed("a");
         node.Traffic = new TrafficState { ReadLines = 10, ReadBytes = double.NaN };
-        if (waiting > 0) node.Lanes.Add(Lane("sending", "", waiting, TimeSpan.FromSeconds(2)));
+        if (waiting > 0) node.Lanes.Add(Lane("sending", null, waiting, TimeSpan.FromSeconds(2)));
         const long read = 4_812_204;
         var source = new LedgerBalance
         {
@@ -66,7 +68,7 @@ public sealed class ClusterOverviewTests
     public void Lines_and_bytes_that_wait_do_not_contradict_each_other(long lines, long bytes, long? expected)
     {
         var node = NodeNamed("a");
-        if (bytes > 0) node.Lanes.Add(Lane("sending", "", bytes, TimeSpan.FromSeconds(2)));
+        if (bytes > 0) node.Lanes.Add(Lane("sending", null, bytes, TimeSpan.FromSeconds(2)));
         var source = new LedgerBalance { Key = "a", Read = new(100, 0), Waiting = new(lines, 0) };
 
         var waiting = Of(Lines(source), node).Waiting;
@@ -78,8 +80,7 @@ public sealed class ClusterOverviewTests
     public void Lines_that_do_not_add_up_stand_before_all_else()
     {
         var node = NodeNamed("a");
-        node.Unhealthy.Add("loki.source.file.app: /a.log: permission denied");
-
+        node.Faults.Add(CreateFault("loki.source.file.app", FaultLevel.Error));
         var lossy = new LedgerBalance
         {
             Key = "loki.source.file.b", Node = "a-id", Read = new LineSum(7, 0), Lost = 7,
@@ -103,14 +104,10 @@ public sealed class ClusterOverviewTests
     public void Lines_that_a_source_could_not_keep_are_named_with_reason_and_remedy(
         string source, string reason, string remedy)
     {
-        var overview = Of(
-            Lines(new LedgerBalance
-            {
-                Key = source,
-                Read = new LineSum(12, 0),
-                Missed = [new DroppedLines(reason, 12)],
-            }),
-            NodeNamed("a"));
+        var node = NodeNamed("a");
+        node.Spool.Losses.Add(FaultMessages.Write(Losses.CreateFault(source, reason, 12)));
+
+        var overview = Of(node);
 
         Assert.Equal("12 lines could not be collected, and cannot be read again.", overview.Sentence);
         var problem = Assert.Single(overview.Problems);
@@ -130,10 +127,9 @@ public sealed class ClusterOverviewTests
     public void The_worst_kind_makes_the_sentence_and_the_others_are_counted()
     {
         var node = NodeNamed("a");
-        node.Lanes.Add(
-            Lane("misconfigured", "status 401: who?; check its credentials", 1 << 30, TimeSpan.FromMinutes(6)));
-        node.Lanes.Add(Lane("retrying", "Connection refused (x:1)", 1 << 28, TimeSpan.FromMinutes(2), "b"));
-        node.Degraded.Add("discovery.relabel.c: 0 of 5 targets kept");
+        node.Lanes.Add(Lane("misconfigured", Answer(401, "who?"), 1 << 30, TimeSpan.FromMinutes(6)));
+        node.Lanes.Add(Lane("retrying", Refused, 1 << 28, TimeSpan.FromMinutes(2), "b"));
+        node.Faults.Add(CreateFault("discovery.relabel.c", FaultLevel.Warning));
 
         var overview = Of(node);
 
@@ -151,7 +147,8 @@ public sealed class ClusterOverviewTests
     public void A_lane_that_refuses_entries_and_takes_others_owes_nothing(string state, string expected)
     {
         var node = NodeNamed("a");
-        var lane = Lane(state, "status 400: too long", 500, TimeSpan.FromSeconds(2));
+        var fault = state == "sending" ? Rejection("status 400: too long") : Answer(400, "too long");
+        var lane = Lane(state, fault, 500, TimeSpan.FromSeconds(2));
         lane.RefusedLately = 7;
         node.Lanes.Add(lane);
 
@@ -164,57 +161,60 @@ public sealed class ClusterOverviewTests
     public void A_tenant_that_is_throttled_for_long_is_named(int seconds, int problems)
     {
         var node = NodeNamed("a");
-        node.Lanes.Add(Lane("throttled", "status 429: slow down", 500, TimeSpan.FromSeconds(seconds), "acme"));
+        node.Lanes.Add(Lane("throttled", Answer(429, "slow down"), 500, TimeSpan.FromSeconds(seconds), "acme"));
 
         Assert.Equal(problems, Of(node).Problems.Count);
     }
 
     [Theory]
-    [InlineData("status 401: unauthorized; check its credentials", "misconfigured", "user, password or token")]
-    [InlineData("status 404: page not found; check its url", "misconfigured", "/loki/api/v1/push")]
-    [InlineData("Connection refused (loki:3100)", "retrying", "that the server is running")]
-    [InlineData("status 429: Maximum active stream limit exceeded", "throttled", "cardinality_guard")]
-    [InlineData("status 503: ingester is down", "retrying", "server's log")]
-    [InlineData("status 404: no queries here, when asked for the last push", "retrying",
-        "without checking for duplicates")]
+    [InlineData(401, "unauthorized", null, "misconfigured", "user, password or token")]
+    [InlineData(404, "page not found", null, "misconfigured", "/loki/api/v1/push")]
+    [InlineData(0, "Connection refused (loki:3100)", "refused", "retrying", "that the server is running")]
+    [InlineData(429, "Maximum active stream limit exceeded", null, "throttled", "cardinality_guard")]
+    [InlineData(503, "ingester is down", null, "retrying", "server's log")]
+    [InlineData(404, "no queries here", "lookup", "retrying", "without checking for duplicates")]
     [Trait("Kind", "Wording")]
-    public void A_lane_says_what_the_endpoint_answered_and_what_helps(string error, string state, string remedy)
+    public void A_lane_says_what_the_endpoint_answered_and_what_helps(
+        int status, string detail, string? failure, string state, string remedy)
     {
+        var kind = failure switch
+        {
+            "refused" => EndpointFaults.ConnectionRefused,
+            "lookup" => EndpointFaults.LookupFailed,
+            _ => null,
+        };
         var node = NodeNamed("a");
-        node.Lanes.Add(Lane(state, error, 100, TimeSpan.FromMinutes(2), "acme"));
+        node.Lanes.Add(Lane(state, Answer(status, detail, kind), 100, TimeSpan.FromMinutes(2), "acme"));
 
         var problem = Assert.Single(Of(node).Problems);
 
         Assert.Equal(("a", "lane loki.write.default → loki:3100 (tenant acme)"), (problem.Node, problem.Subject));
-        Assert.Contains(error.Split(';')[0], problem.Cause, StringComparison.Ordinal);
+        Assert.Contains(status > 0 ? $"status {status}: {detail}" : detail, problem.Cause, StringComparison.Ordinal);
         Assert.Contains(remedy, problem.Remedy, StringComparison.Ordinal);
         Assert.Equal($"lanes/{LanePauses.IdOf("loki.write.default", "loki:3100#acme", "acme")}", problem.Link);
         Assert.Equal(Now - TimeSpan.FromMinutes(2), problem.Since);
     }
 
     [Fact]
-    public void The_texts_of_an_older_node_are_split_and_their_consequences_are_left_out()
+    public void A_fault_that_follows_from_another_problem_is_left_out()
     {
         var node = NodeNamed("a");
-        node.Unhealthy.Add("loki.source.file.app: /a.log: permission denied; let weir read it (and 2 more)");
-        node.UnhealthySinceMs.Add(Now.ToUnixTimeMilliseconds());
-        node.Unhealthy.Add("loki.source.journal.j: held back by the spool: its disk is full");
-        node.Lanes.Add(Lane("retrying", "Connection refused (x:1)", 10, TimeSpan.FromSeconds(2)));
-        node.Unhealthy.Add("loki.write.default: loki:3100: Connection refused (x:1); lines wait in the spool");
+        node.Faults.Add(CreateFault("loki.source.file.app", FaultLevel.Error));
+        node.Faults.Add(FaultMessages.Write(ComponentFaults.Blocked.Create(), "loki.source.journal.j"));
+        node.Lanes.Add(Lane("retrying", Refused, 10, TimeSpan.FromSeconds(2)));
+        node.Faults.Add(FaultMessages.Write(DestinationFaults.LaneFailing.Create("loki:3100"), "loki.write.default"));
 
         var overview = Of(node);
 
         Assert.Equal("1 component is unhealthy; 1 more problem.", overview.Sentence);
-        Assert.Equal(
-            ("/a.log: permission denied", "let weir read it (and 2 more)", Now),
-            (overview.Problems[0].Fault!["cause"], overview.Problems[0].Fault!["remedy"], overview.Problems[0].Since));
+        Assert.Equal(Now, overview.Problems[0].Since);
     }
 
     [Fact]
     public void A_file_that_is_gone_is_less_urgent_than_a_node_that_is()
     {
         var node = NodeNamed("a");
-        node.Unhealthy.Add("loki.source.file.app: /a.log: there is no such file; it is read as soon as it appears");
+        node.Faults.Add(CreateFault("loki.source.file.app", FaultLevel.Warning));
         Member[] members =
         [
             new("a", Now, MemberCondition.Alive, Now, node), new("b", Now, MemberCondition.Gone, Now, NodeNamed("b")),
@@ -230,11 +230,13 @@ public sealed class ClusterOverviewTests
     public void A_full_spool_stands_before_all_else()
     {
         var node = NodeNamed("a");
-        node.Spool = new SpoolState
+        var full = new FaultState
         {
-            Trouble = "its disk is full, 0 MiB are free: sources are blocked; free space on the disk",
+            Code = "test.full", Level = (int)FaultLevel.Error,
+            Cause = "its disk is full, 0 MiB are free: sources are blocked", Remedy = "free space on the disk",
         };
-        node.Unhealthy.Add("loki.source.file.app: /a.log: permission denied");
+        node.Spool = new SpoolState { Faults = { full } };
+        node.Faults.Add(CreateFault("loki.source.file.app", FaultLevel.Error));
 
         var overview = Of(node);
 
@@ -251,7 +253,6 @@ public sealed class ClusterOverviewTests
         var agent = NodeNamed("a");
         agent.ShardCount = 4;
         agent.Destinations.Add(new DestinationState { Id = "loki.write.default" });
-        agent.Unhealthy.Add("loki.write.default: no live writer of the cluster has endpoints for this destination");
 
         var overview = Of(agent);
 
@@ -268,8 +269,7 @@ public sealed class ClusterOverviewTests
         var writer = NodeNamed("a");
         writer.ShardCount = 4;
         writer.Destinations.Add(new DestinationState { Id = "loki.write.default" });
-        writer.Broker = new BrokerState { LastError = "it cannot be reached; start it", TroubledSinceMs = 1 };
-        writer.Unhealthy.Add("cluster.broker: no connection to the broker since …: it cannot be reached; start it");
+        LoseBroker(writer);
 
         var problem = Assert.Single(Of(writer).Problems);
 
@@ -285,13 +285,14 @@ public sealed class ClusterOverviewTests
         agent.ShardCount = 4;
         agent.Destinations.Add(new DestinationState { Id = "loki.write.default" });
         agent.Broker = new BrokerState { LastError = "wrong password; check it", TroubledSinceMs = 1 };
-        var lane = Lane("retrying", "no connection: wrong password; check it", 500, TimeSpan.FromSeconds(2));
+        var fault = BrokerFaults.CredentialsRejected.Create();
+        var lane = Lane("retrying", fault, 500, TimeSpan.FromSeconds(2));
         lane.Endpoint = LaneKey.Broker;
         agent.Lanes.Add(lane);
 
         var problem = Assert.Single(Of(agent).Problems);
 
-        Assert.Equal(("no connection: wrong password", "check it"), (problem.Cause, problem.Remedy));
+        Assert.Equal((fault.Code, fault.Remedy), (problem.Code, problem.Remedy));
     }
 
     [Fact]
@@ -301,8 +302,7 @@ public sealed class ClusterOverviewTests
         NodeState[] nodes = [.. Enumerable.Range(0, 5).Select(i =>
         {
             var node = NodeNamed($"n{i}");
-            node.Broker = new BrokerState { LastError = "refused", TroubledSinceMs = 1 };
-            node.Unhealthy.Add("cluster.broker: no connection to the broker since …: refused");
+            LoseBroker(node);
             return node;
         })];
 
@@ -350,7 +350,7 @@ public sealed class ClusterOverviewTests
             var node = NodeNamed($"n{i}");
             foreach (var suffix in lanes)
             {
-                node.Lanes.Add(Lane("retrying", "Connection refused", 5, TimeSpan.FromMinutes(2)));
+                node.Lanes.Add(Lane("retrying", Refused, 5, TimeSpan.FromMinutes(2)));
                 node.Lanes[^1].Endpoint += $"#{suffix}";
             }
 
@@ -368,6 +368,14 @@ public sealed class ClusterOverviewTests
 
     private static RecentLines Lines(params LedgerBalance[] sources) => new(Now.AddMinutes(-74), Now, sources);
 
+    private static Fault Refused => Answer(0, "Connection refused (x:1)", EndpointFaults.ConnectionRefused);
+
+    private static void LoseBroker(NodeState node)
+    {
+        node.Broker = new BrokerState { LastError = "refused", TroubledSinceMs = 1 };
+        node.Faults.Add(FaultMessages.Write(BrokerFaults.Unreachable.Create(), "cluster.broker"));
+    }
+
     internal static NodeState NodeNamed(string name) => new()
     {
         Name = name,
@@ -376,14 +384,15 @@ public sealed class ClusterOverviewTests
     };
 
     internal static Protocol.Cluster.LaneState Lane(
-        string state, string error, long waiting, TimeSpan age, string tenant = "") => new()
+        string state, Fault? fault, long waiting, TimeSpan age, string tenant = "") => new()
     {
         Destination = "loki.write.default",
         Endpoint = tenant.Length > 0 ? $"loki:3100#{tenant}" : "loki:3100",
         Tenant = tenant,
         PushedAs = tenant,
         State = state,
-        LastError = error,
+        LastError = fault is null ? "" : LaneErrors.GetText(fault),
+        Fault = fault is null ? null : LaneErrors.Write(fault),
         BacklogFragments = 1,
         BacklogBytes = waiting,
         OldestAgeMs = (long)age.TotalMilliseconds,

@@ -30,11 +30,11 @@ public sealed class DeliveryOverviewTests
 
     [Fact]
     [Provokes("loss.unaccounted")]
-    public void The_ledger_of_an_older_node_shows_its_losses_while_another_node_is_silent()
+    public void The_ledger_shows_unaccounted_lines_while_another_node_is_silent()
     {
-        var overview = Judge(CreateLedger(lost: 1) with { IsPartial = true }, Create("a", "0.3.0+b94b4d8"));
+        var overview = Judge(CreateLedger(lost: 1) with { IsPartial = true }, Create("a"));
 
-        Assert.Equal(["loss.unaccounted", "loss.backlog_dropped"], overview.Problems.Select(one => one.Code));
+        Assert.Equal(["loss.unaccounted"], overview.Problems.Select(one => one.Code));
         Assert.Null(overview.Lines);
     }
 
@@ -50,7 +50,7 @@ public sealed class DeliveryOverviewTests
     public void Warnings_follow_from_the_figures_of_a_node(int spoolBytes, int lookupsOffForMs, params string[] codes)
     {
         var node = NodeNamed("a");
-        node.Lanes.Add(Lane("idle", "", 0, TimeSpan.Zero));
+        node.Lanes.Add(Lane("idle", null, 0, TimeSpan.Zero));
         (node.Spool.Bytes, node.Lanes[0].LookupsOffForMs) = (spoolBytes, lookupsOffForMs);
 
         Assert.Equal(codes, Of(node).Problems.Select(problem => problem.Code));
@@ -74,8 +74,7 @@ public sealed class DeliveryOverviewTests
     private static RecentLines CreateLedger(long lost) => new(Now.AddHours(-2), Now,
         [new() { Key = "s", Node = "a", Read = new(9, 0), Dropped = [new(DropReason.BacklogFull, 8)], Lost = lost }]);
 
-    private static Member Create(string name, string version = "0.4.0") =>
-        new(name, Now, MemberCondition.Alive, Now, new(NodeNamed(name)) { Version = version });
+    private static Member Create(string name) => new(name, Now, MemberCondition.Alive, Now, NodeNamed(name));
 
     private static ClusterOverview Judge(RecentLines? ledger, params Member[] members) =>
         ClusterOverview.Of(members[0].Id, members, new LanePauses(new ManualTime()), Now, ledger);

@@ -2,6 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 using LaneState = Weir.Protocol.Cluster.LaneState;
 
@@ -13,20 +14,23 @@ public sealed class FleetOverviewTests
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
     [Theory]
-    [InlineData("agent", "")]
-    [InlineData("agent,writer", "old")]
-    [InlineData("writer", null)]
-    [Provokes("broker.older_writer")]
-    public void A_writer_that_does_not_read_the_queues_of_newer_agents_is_named(string roles, string? drain)
+    [InlineData("0.11.0+cb3b110", MemberCondition.Alive, true)]
+    [InlineData("0.9.0", MemberCondition.Late, true)]
+    [InlineData("0.11.0", MemberCondition.Left, false)]
+    [InlineData("0.12.0+26b70f7", MemberCondition.Alive, false)]
+    [InlineData("0.100.0", MemberCondition.Alive, false)]
+    [InlineData("1.0.0-rc1", MemberCondition.Alive, false)]
+    [InlineData("", MemberCondition.Alive, false)]
+    [Provokes("node.upgrade_needed")]
+    public void A_running_node_below_the_minimum_version_is_named(
+        string version, MemberCondition condition, bool isNamed)
     {
-        var (newer, old) = (Node("new"), Node("old"));
-        newer.State.Roles.Add(roles.Split(','));
-        (newer.State.Broker, old.State.Broker, old.State.ClockMs) = (new(), new(), 0);
-        old.State.Shards.Add(new ShardState { Destination = "loki.write.default" });
+        var other = Node("b") with { Condition = condition };
+        other.State.Version = version;
 
-        var problems = Of(newer, old).Problems.Select(one => (one.Code, one.Node, one.Fault!["drain"]));
+        var problems = Of(Node("a"), other).Problems.Select(problem => (problem.Code, problem.Node));
 
-        Assert.Equal(drain is null ? [] : [("broker.older_writer", "old", drain)], problems);
+        Assert.Equal(isNamed ? [("node.upgrade_needed", "b")] : [], problems);
     }
 
     [Theory]
@@ -36,22 +40,24 @@ public sealed class FleetOverviewTests
     public void A_remedy_names_its_node(string name, string remedy)
     {
         Member[] members = [Node("a"), Node("b")];
-        members.Single(member => member.Id == name).State.Unhealthy.Add("discovery.file.x: it is so");
+        var fault = ReportedFaults.CreateFault("discovery.file.x", FaultLevel.Error);
+        members.Single(member => member.Id == name).State.Faults.Add(fault);
 
         Assert.Equal(remedy, Assert.Single(Of(members).Problems).Remedy);
     }
 
     [Theory]
-    [InlineData("status 404; `weir status` on a writer says more", "`weir reload` (on each writer): ")]
-    [InlineData("status 404", "`weir reload` (on b): ")]
+    [InlineData(true, "`weir reload` (on each writer): ")]
+    [InlineData(false, "`weir reload` (on b): ")]
     [Trait("Kind", "Wording")]
-    public void A_wrong_url_is_corrected_on_the_node_that_pushes(string error, string remedy)
+    public void A_wrong_url_is_corrected_on_the_node_that_pushes(bool isWithheld, string remedy)
     {
+        var fault = ReportedFaults.Answer(404, "").With(LaneErrors.Withheld, isWithheld);
         var host = Node("b");
         host.State.Lanes.Add(new LaneState
         {
             Destination = "loki.write.default", Endpoint = "eu", State = "misconfigured", BacklogFragments = 1,
-            LastError = error,
+            LastError = LaneErrors.GetText(fault), Fault = LaneErrors.Write(fault),
         });
 
         Assert.Contains(remedy, Assert.Single(Of(Node("a"), host).Problems).Remedy, StringComparison.Ordinal);
@@ -91,17 +97,18 @@ public sealed class FleetOverviewTests
     [Trait("Kind", "Wording")]
     public void A_host_that_reaches_no_writer_has_its_own_remedy(string state)
     {
+        var fault = LinkFaults.Unreachable.Create();
         var host = Node("a");
         host.State.Lanes.Add(new LaneState
         {
             Destination = "loki.write.default", Endpoint = "@writers", State = state, BacklogFragments = 1,
-            LastError = "no writer answers; start one",
+            LastError = LaneErrors.GetText(fault), Fault = LaneErrors.Write(fault),
         });
 
         var problem = Assert.Single(Of(host).Problems);
 
         Assert.Equal(
-            ("lane loki.write.default → the writers", "no writer answers", "start one"),
+            ("lane loki.write.default → the writers", fault.Cause, fault.Remedy),
             (problem.Subject, problem.Cause, problem.Remedy));
     }
 
@@ -109,7 +116,7 @@ public sealed class FleetOverviewTests
     public void A_hint_of_a_source_that_reads_its_files_is_a_warning()
     {
         var node = Node("a");
-        node.State.Degraded.Add("loki.source.file.a: /*.lgo matches no file; check the spelling");
+        node.State.Faults.Add(ReportedFaults.CreateFault("loki.source.file.a", FaultLevel.Warning));
 
         var overview = Of(node);
 
@@ -117,14 +124,14 @@ public sealed class FleetOverviewTests
     }
 
     [Theory]
-    [InlineData(1, "its clock differs")]
+    [InlineData(1, "it is so")]
     [InlineData(3, "it is 5 min behind that of n1")]
     [Trait("Kind", "Wording")]
     public void A_wrong_clock_of_a_host_is_named_once(int nodesInView, string cause)
     {
         Member[] members = [.. Enumerable.Range(0, nodesInView).Select(number => Node($"n{number}"))];
         members[0].State.ClockMs -= 300_000;
-        members[0].State.Degraded.Add("cluster.clock: its clock differs; set it");
+        members[0].State.Faults.Add(ReportedFaults.CreateFault("cluster.clock", FaultLevel.Warning));
 
         var problem = Assert.Single(Of(members).Problems);
 

@@ -1,5 +1,4 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 
@@ -9,14 +8,6 @@ namespace Weir.Routing.Tests.Delivery.Lanes;
 public sealed class LaneFaultTests
 {
     private readonly DeliveryFixture _fixture = new();
-
-    [Fact]
-    public void The_lane_of_an_older_node_names_a_disabled_store_in_its_text()
-    {
-        var lane = Push(404, "this Weir node runs without --store.enabled");
-
-        Assert.Equal("endpoint.store_disabled", OlderLanes.ReadError(lane.Lane, lane.State, lane.LastError).Code);
-    }
 
     [Theory]
     [InlineData(401, "no", "endpoint.unauthorized")]
@@ -90,24 +81,10 @@ public sealed class LaneFaultTests
         Assert.Equal(("endpoint.new", "status 599"), (fault.Code, fault.Cause));
     }
 
-    [Theory]
-    [InlineData("the writer has no entry for this tenant at the endpoint; `weir status` on a writer says more",
-        "lane.tenant_held")]
-    [InlineData("no tenant entry for \"a\"; add it to the endpoint", "lane.tenant_held")]
-    [InlineData("every endpoint skips this tenant; add a tenant entry for it to an endpoint", "lane.unrouted")]
-    [InlineData("the writer rejected the tenant \"a\", for which the host is not enrolled", "lane.tenant_forbidden")]
-    [InlineData("no writer has endpoints for this destination; add it", "lane.no_destination")]
-    [InlineData("the writer cannot push to the endpoint; `weir status` on a writer says more", "endpoint.failed")]
-    [InlineData("no writer is reachable: a:1: Connection refused; check that", "component.unclassified")]
-    public void A_held_lane_of_an_older_node_is_told_from_an_outage(string text, string code) =>
-        Assert.Equal(code, OlderLanes.ReadError(
-            new LaneKey(DeliveryFixture.Id, "@a", "a", 0), LaneStates.Parse("retrying"), text).Code);
-
     private static void AssertCode(string code, LaneStatus lane)
     {
         Assert.Equal(code, lane.Fault?.Code);
         Assert.Equal(lane.Fault!.Message, LaneErrors.Read(LaneErrors.Write(lane.Fault), lane.LastError).Message);
-        Assert.Equal(code, OlderLanes.ReadError(lane.Lane, lane.State, lane.LastError).Code);
     }
 
     private LaneStatus Push(int status, string text, string tenant = "")

@@ -216,30 +216,6 @@ public sealed class SideLaneTests
         Assert.Equal(2 * Storm - fleet.Loki.Count("loud"), fleet.Host.Ledger.Dropped.Sum(one => one.Lines));
     }
 
-    [Fact]
-    public void A_writer_that_does_not_know_side_lanes_is_offered_one_at_a_time()
-    {
-        var fleet = new StormFleet(writers: 1);
-        var offers = 0;
-        var offersMax = 0;
-        fleet.World.Network.Loses = said =>
-        {
-            said.KnowsSideLanes = false;
-            offers += said.Demands ? 1 : said.Outcome is null ? 0 : -1;
-            offersMax = Math.Max(offersMax, offers);
-            return false;
-        };
-
-        fleet.Play(() =>
-        {
-            for (var app = 0; app < 4; app++) fleet.Host.Write(1000, $"app=loud{app}");
-            return fleet.WriteForAsync(30);
-        });
-
-        fleet.AssertWhole();
-        Assert.Equal(2, offersMax); // with the shared lane
-    }
-
     [Theory]
     [InlineData(0, "1 4", false)]
     [InlineData(0, "4 1", true)]

@@ -8,9 +8,7 @@ public sealed class TargetGroupsTests
 
     private static string Read(string text, bool isYaml)
     {
-        var isRead = isYaml
-            ? TargetGroups.TryReadYaml(text, From, out var targets, out var problem)
-            : TargetGroups.TryReadJson(text, From, out targets, out problem);
+        var isRead = TargetGroups.TryRead(text, isYaml, From, out var targets, out var problem, out _);
         Assert.Equal(isRead, problem.Length == 0);
         return isRead ? string.Join(" | ", targets.Select(Text)) : problem;
     }

@@ -1,5 +1,4 @@
 // Asks the node's API.
-import { isMissingRoute, normalize } from './older-nodes.js';
 import { useEffect, useRef, useState } from './preact.js';
 import { getToken, hasClusterToken, isTokenAssigned, root } from './session.js';
 import { setStale } from './stale.js';
@@ -73,12 +72,11 @@ async function readRefusal(answer, path) {
   }
   if (status === 401 || answer.type === 'opaqueredirect')
     return new Refusal(401, 'The proxy in front of Weir requires you to sign in. Reload the page.');
-  if (isMissingRoute(path, status)) return new Refusal(status, 'The writer runs an older version.');
   if (!message && status >= 502) return new Refusal(status, `The proxy cannot reach the node (status ${status}).`);
   return new Refusal(status, message || (isPage ? `The proxy answered with status ${status}.` : `status ${status}`));
 }
 
-export const get = async (path, options) => normalize(path, await (await ask(path, options)).json());
+export const get = async (path, options) => (await ask(path, options)).json();
 
 export const post = (path, json) => ask(path, { method: 'POST', json });
 

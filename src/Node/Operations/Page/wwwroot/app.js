@@ -210,7 +210,7 @@ function Frame({ token }) {
     </main>`;
 }
 
-/** Finds out what a cluster token may see before any screen asks for it. An older writer answers 404. */
+/** Finds out what a cluster token may see before any screen asks for it. */
 function Session({ lock }) {
   const { data, failure } = useAnswer(hasClusterToken() ? '/api/v1/tokens/self' : null, 30);
   const isRejected = failure?.status === 403;

@@ -9,7 +9,7 @@ namespace Weir.Node.Platform.Http.Clients;
 /// <summary>Creates HTTP clients from the options in a configuration.</summary>
 public static class HttpClients
 {
-    /// <summary>Weir's user agent, such as <c>weir/0.1.0</c>.</summary>
+    /// <summary>Weir's user agent, such as <c>weir/1.2.3</c>.</summary>
     public static string UserAgent { get; } =
         "weir/" + typeof(HttpClients).Assembly.GetName().Version!.ToString(3);
 

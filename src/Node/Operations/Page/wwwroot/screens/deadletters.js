@@ -104,7 +104,7 @@ async function save(letters) {
   if (missing + cut === 0) return saved;
   throw new Error([
     `The export is not complete. ${saved}`,
-    missing > 0 && `${count(missing)} more cannot be read: they are damaged, or their node is of an older version.`,
+    missing > 0 && `${count(missing)} more cannot be read, because they are damaged.`,
     cut > 0 && `${many(cut, 'line is', 'lines are')} cut at 1 MiB.`,
   ].filter(Boolean).join(' '));
 }

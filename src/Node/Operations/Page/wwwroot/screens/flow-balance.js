@@ -14,7 +14,7 @@ import { componentOf } from './flow-signals.js';
 const hour = 3_600_000; // milliseconds
 
 /** @type {(total: Record<string, any>, drop: { reason: string }) => boolean} */
-const isLoss = (total, drop) => total.lossReasons.includes(drop.reason);
+const isLoss = (total, drop) => (total.lossReasons ?? total.loss_reasons).includes(drop.reason);
 
 const defaults = ['', ';', '0s', '0B', false, null];
 
@@ -37,7 +37,6 @@ const outcomes = [
   ['owed', 'Waiting', total => total.waiting.lines],
   ['owed', 'With the broker', total => total.handedOver.lines],
   ['dropped', 'Dropped by your rules', total => sum(total.dropped.filter(one => !isLoss(total, one)))],
-  ['dropped', 'Dropped or lost', total => sum(total.droppedOrLost ?? [])],
   ['discarded', 'Discarded by an operator', total => total.discarded.lines],
   ['dead', 'Rejected', total => total.deadLetters.lines],
   ['dead', 'Lost', total => sum(total.missed) + sum(total.dropped.filter(one => isLoss(total, one)))],

@@ -5,7 +5,6 @@ import { idOfService } from './services-table.js';
 /**
  * @typedef {import('./services-table.js').Service} Service
  * @typedef {import('./alerts.js').Alert} Alert
- * @typedef {{ matchers: Record<string, string> }} Silence
  */
 
 const namesMax = 5;
@@ -16,29 +15,14 @@ const hasAlert = (service, { check, labels }) => Boolean(check) && [
 ].some(own => own.service === labels.service && own.project === (labels.namespace ?? labels.project ?? ''));
 
 /**
- * For a writer of 0.11.0, which does not say whether a trouble is silenced.
- * @type {(service: Service, silence: Silence) => boolean}
- */
-function isSilenced(service, { matchers }) {
-  return Object.entries(matchers).every(([label, value]) => {
-    if (label === 'service') return value === service.name;
-    if (label === 'project' || label === 'namespace') return value === service.project;
-    if (label === 'node') return service.host_count === 1 && value === service.hosts[0];
-    // The trouble has no alert yet, so a silence of any finding about this service counts.
-    return label === 'alertname' && 'service' in matchers && /^(Container|Unit|Workload|Job)[A-Z]/.test(value);
-  });
-}
-
-/**
  * A service with an alert is in the headline already, or is silenced.
  * @param {Service[]} services
- * @param {{ alerts?: Alert[], silences?: Silence[] } | null} answer
+ * @param {{ alerts?: Alert[] } | null} answer
  */
 export const listTroubled = (services, answer) => services
   .filter(service => service.trouble && !service.is_trouble_inherited)
   .filter(service => !answer?.alerts?.some(alert => hasAlert(service, alert)))
-  .filter(service =>
-    !(service.is_trouble_silenced ?? answer?.silences?.some(silence => isSilenced(service, silence))));
+  .filter(service => !service.is_trouble_silenced);
 
 /** @type {(title: string, services: Service[]) => string} */
 function nameServices(title, services) {

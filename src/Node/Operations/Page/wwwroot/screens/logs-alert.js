@@ -9,13 +9,7 @@ import { html, useLayoutEffect, useRef, useState } from '../preact.js';
 
 /** @param {string} filter */
 async function fetchContainsFilter(filter) {
-  try {
-    return (await get(`/api/v1/logs/advice?${new URLSearchParams({ filter })}`)).contains_filter ?? filter;
-  } catch (failure) {
-    // A host relays the request, and a writer before 0.10.0 lacks the route.
-    if (failure.status !== 404) throw failure;
-    throw new Error('The writer needs an upgrade. Use its web UI, or turn on "Whole words".', { cause: failure });
-  }
+  return (await get(`/api/v1/logs/advice?${new URLSearchParams({ filter })}`)).contains_filter ?? filter;
 }
 
 /** @param {Wanted} wanted */

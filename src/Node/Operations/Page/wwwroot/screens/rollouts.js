@@ -19,8 +19,7 @@ const states = {
   running: ['Running', 'late'], complete: ['Complete', 'well'], rolled_back: ['Rolled back', 'wrong'],
   failed: ['Failed', 'wrong'], trial: ['On trial', 'late'], pending: ['Pending', 'plain'],
   offline: ['Offline', 'paused'], current: ['Current', 'well'], unmanaged: ['Unmanaged', 'plain'],
-  unknown: ['Unknown', 'late'], older: ['Older release', 'plain'],
-  paused: ['Paused', 'paused'], declined: ['Declined', 'late'],
+  unknown: ['Unknown', 'late'], paused: ['Paused', 'paused'], declined: ['Declined', 'late'],
 };
 
 /** @param {string} revision */

@@ -1,1 +1,0 @@
-£•ºß­4@be3f37e7ec08a5bb35ff16d0fe5d9ab3eb2f9fe5ccc4289a2adb3676cb18a70cBroot (on w0)HèZ71f48d9e77064cc6846a
