@@ -36,6 +36,37 @@ public sealed class FailedReloadTests : SinkTrial
         Assert.Equal(1, await weir.MetricAsync("weir_config_last_load_successful"));
     }
 
+    [Theory]
+    [InlineData("\"htpp\"")]
+    [InlineData("local.file.scheme.content")]
+    public async Task A_setting_that_cannot_work_is_shown_after_a_start_and_fails_a_reload(string scheme)
+    {
+        var path = Path.Combine(Folder, "config.alloy");
+        await File.WriteAllTextAsync(Path.Combine(Folder, "scheme"), "htpp");
+        await WriteAsync(scheme);
+        await using var weir = WeirProcess.Start(path, Data);
+        using var client = new HttpClient { BaseAddress = await weir.AddressAsync() };
+
+        var status = await WeirCommand.RunAsync("status", "--addr", client.BaseAddress.Authority);
+        await WriteAsync("\"http\"");
+        using var corrected = await client.PostAsync("/-/reload", null);
+        await WriteAsync(scheme);
+        using var mistyped = await client.PostAsync("/-/reload", null);
+
+        Assert.Contains("config.alloy:4:", status.Output, StringComparison.Ordinal);
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.BadRequest), (corrected.StatusCode, mistyped.StatusCode));
+
+        Task WriteAsync(string value) => File.WriteAllTextAsync(path, $$"""
+            prometheus.scrape "app" {
+              targets    = [{__address__ = "127.0.0.1:1"}]
+              forward_to = [prometheus.echo.out.receiver]
+              scheme     = {{value}}
+            }
+            prometheus.echo "out" { }
+            local.file "scheme" { filename = "{{Folder}}/scheme" }
+            """);
+    }
+
     [Fact]
     [Trait("Kind", "Wording")]
     public async Task What_reads_nothing_is_shown_while_it_runs()
