@@ -21,6 +21,7 @@ public sealed class DockerSource(
     private readonly RunningArguments<Arguments> _arguments = new();
     private readonly OptionalEngine _optional = new(host, positions);
     private readonly LegacyAccess _legacy = new(host, positions);
+    private readonly RenamedSources _renamed = new(host, positions);
     private readonly TargetLog _targetLog = new(host.Events.Log, host.Id);
     private volatile SourceRun? _run;
 
@@ -48,6 +49,8 @@ public sealed class DockerSource(
     public override async Task RunAsync(CancellationToken cancel)
     {
         await _legacy.WaitAsync(() => FindLegacyFile(_arguments.Current!.Options), cancel);
+        Reloaded();
+        await _renamed.InheritAllAsync(cancel);
         var watchedSince = await PositionKeeper.ReadWatchedSinceAsync(Host, positions, cancel);
         await _arguments.RunAsync(async (arguments, either) =>
         {
@@ -67,6 +70,16 @@ public sealed class DockerSource(
             _run = run;
             await run.RunAsync(either);
         }, cancel);
+    }
+
+    /// <inheritdoc/>
+    public override void Reloaded() => _renamed.NoteLoaded(_arguments.Current!.Options.Host);
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        _renamed.Dispose();
+        return base.DisposeAsync();
     }
 
     /// <inheritdoc/>

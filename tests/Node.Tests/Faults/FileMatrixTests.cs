@@ -72,12 +72,14 @@ public sealed class FileMatrixTests : TailMatrixTrial
     {
         await StartHealthyAsync();
 
-        await File.AppendAllTextAsync(LogPath, "half");
+        await using var writer = new FileStream(
+            LogPath, FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+        writer.Write("half"u8);
         var end = Time.GetUtcNow() + AlarmTime;
         await UntilAsync("the time for lag", () => Time.GetUtcNow() > end);
 
         await ExpectProblemsAsync("file.line_incomplete");
-        await File.AppendAllTextAsync(LogPath, "\n");
+        writer.Write("\n"u8);
         await ExpectHealthyAsync();
     }
 

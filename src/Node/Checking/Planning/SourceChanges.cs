@@ -1,6 +1,8 @@
+using Weir.Node.Docker;
 using Weir.Node.Kubernetes.Events;
 using Weir.Node.Kubernetes.Logs;
 using Weir.Node.RemoteConfig.Planning;
+using Weir.Node.Sources;
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Journal;
 using Weir.Protocol.Batches;
@@ -19,12 +21,16 @@ internal sealed class SourceChanges
     private readonly Dictionary<string, ComponentState> _after;
     private readonly ILookup<string, InputReader> _readersBefore;
     private readonly ILookup<string, InputReader> _readersAfter;
+    private readonly IReadOnlyList<ComponentState> _allBefore;
+    private readonly IReadOnlyList<ComponentState> _allAfter;
     private readonly HostPlan _plan;
 
     /// <param name="plan">Receives the warnings, and the list of what cannot be evaluated.</param>
     public SourceChanges(ReplayGraph before, ReplayGraph after, HostPlan plan, TimeProvider time)
     {
         _plan = plan;
+        _allBefore = before.Components;
+        _allAfter = after.Components;
         _before = before.Components.Where(ReplayGraph.IsLogSource).ToDictionary(source => source.Id);
         _after = after.Components.Where(ReplayGraph.IsLogSource).ToDictionary(source => source.Id);
         (_readersBefore, _readersAfter) = (ListReaders(_before.Values), ListReaders(_after.Values));
@@ -55,7 +61,7 @@ internal sealed class SourceChanges
             CheckAccess(source, former);
             if (SourceInputs.HasTargets(source)) DescribeInputs(source);
             else if (former is null) Note(source.Id, "new source");
-            else if (former.Id != source.Id
+            else if (former.Id != source.Id && !Inherits(source, former)
                 && source.Options is JournalSourceOptions or EventSourceOptions or PodLogsOptions)
                 WarnOfRereading(source, former.Id, "entries");
         }
@@ -178,12 +184,24 @@ internal sealed class SourceChanges
         if (formerIds.Count == 0 && !_before.ContainsKey(source.Id)) Note(source.Id, "new source");
         else if (added.Find(input => !_readersBefore.Contains(input)) is { } first)
             Note(source.Id, $"new inputs, such as {first}");
-        // A renamed Promtail job inherits the positions of the removed one: see RenamedJobs.
-        var inherits = source.Options is FileSourceOptions { LegacyPositionsFile.Length: > 0 };
-        foreach (var former in formerIds.Where(id => !inherits || _after.ContainsKey(id)))
+        foreach (var former in formerIds.Where(id => !Inherits(source, _before[id])))
             WarnOfRereading(source, former, source.Options is FileSourceOptions ? "files" : "container logs");
 
         bool IsOwn(InputReader reader) => reader.Source.Id == source.Id;
+    }
+
+    /// <summary>Whether a source would take over the positions of another, as <see cref="RenamedSources"/>
+    /// decides.</summary>
+    private bool Inherits(ComponentState source, ComponentState former)
+    {
+        if (_after.ContainsKey(former.Id)) return false;
+        var hasSameRoute = SourceRoute.Calculate(source, _allAfter) == SourceRoute.Calculate(former, _allBefore);
+        return source.Options switch
+        {
+            FileSourceOptions files => hasSameRoute || files.IsPromtailJob,
+            JournalSourceOptions or DockerSourceOptions => hasSameRoute && !_before.ContainsKey(source.Id),
+            _ => false,
+        };
     }
 
     private void WarnOfRereading(ComponentState source, string former, string inputs) => _plan.Warn(

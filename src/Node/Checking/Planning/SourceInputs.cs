@@ -25,7 +25,8 @@ internal static class SourceInputs
         {
             FileSourceOptions files =>
                 from target in files.FileMatch.Enabled
-                    ? MatchFiles(files.Targets, files.FileMatch.IgnoreOlderThan, time) : files.Targets
+                    ? MatchFiles(files.Targets, files.FileMatch.IgnoreOlderThan, time, files.IsPromtailJob)
+                    : files.Targets
                 where target.GetValueOrDefault(FileMatcher.PathLabel, "").Length > 0
                 let path = AbsolutePath.Of(target[FileMatcher.PathLabel])
                 select (path, (LabelSet?)FileSource.GetLabels(path, target, sets)),
@@ -41,6 +42,9 @@ internal static class SourceInputs
     public static string[] FindByPosition(string key) =>
         FileKeys.TryParse(key, out var path, out _, out _) ? [path] : [key, key + Stderr];
 
-    public static Targets MatchFiles(Targets patterns, TimeSpan ageMax, TimeProvider time) =>
-        FileMatcher.Match(patterns, ageMax > TimeSpan.Zero ? UnixNanoseconds.Of(time.GetUtcNow() - ageMax) : 0).Targets;
+    public static Targets MatchFiles(Targets patterns, TimeSpan ageMax, TimeProvider time, bool prefersLiterals = false)
+    {
+        var youngerThan = ageMax > TimeSpan.Zero ? UnixNanoseconds.Of(time.GetUtcNow() - ageMax) : 0;
+        return FileMatcher.Match(patterns, youngerThan, prefersLiterals: prefersLiterals).Targets;
+    }
 }

@@ -7,17 +7,17 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>The kind of change that inotify reported: new content, or a change of a name, link count or
-/// permission.</summary>
-internal enum FileChange : byte { Content, Name }
+/// <summary>The kind of change that inotify reported: new content; a change of a name, link count or permission; or a
+/// writer that has closed the file without writing more.</summary>
+internal enum FileChange : byte { Content, Name, Closed }
 
 /// <summary>The process's one inotify instance and the thread that reads it.</summary>
 /// <remarks>A file is watched by its inode, through its open descriptor, so it stays watched when it is renamed. A
 /// directory is watched for new names. If a watch is impossible, or the limit is reached, the caller polls.</remarks>
 public sealed unsafe class FileWatches : IDisposable
 {
-    private const uint FileMask =
-        LibC.InotifyModify | LibC.InotifyAttributes | LibC.InotifyMoveSelf | LibC.InotifyDeleteSelf;
+    private const uint FileMask = LibC.InotifyModify | LibC.InotifyAttributes | LibC.InotifyCloseWrite
+        | LibC.InotifyMoveSelf | LibC.InotifyDeleteSelf;
 
     private const uint DirectoryMask = LibC.InotifyCreate | LibC.InotifyMovedTo;
 
@@ -91,6 +91,9 @@ public sealed unsafe class FileWatches : IDisposable
     {
         lock (_lock) return watch is Watch one && (one.HasGrown || _watches.ContainsKey(one.Descriptor));
     }
+
+    /// <summary>Whether a writer has closed the watched file, and nothing was written since.</summary>
+    internal static bool IsClosedByWriter(IDisposable? watch) => watch is Watch { Writer: WriterState.Closed };
 
     public void Dispose()
     {
@@ -199,7 +202,7 @@ public sealed unsafe class FileWatches : IDisposable
             for (var (left, told) = (_grown.Count, 0); left > 0 && told < ToldAtOnceMax; left--)
             {
                 var watch = _grown.Dequeue();
-                watch.HasGrown = !watch.IsRemoved && !watch.Changed(FileChange.Content);
+                watch.HasGrown = !watch.IsRemoved && !watch.Changed(watch.Queued);
                 if (watch.HasGrown) _grown.Enqueue(watch);
                 else told++;
             }
@@ -233,20 +236,51 @@ public sealed unsafe class FileWatches : IDisposable
     private void TellAll()
     {
         foreach (var sharing in _watches.Values)
-            foreach (var watch in sharing.Find(default)) watch.Changed(FileChange.Name);
+        {
+            foreach (var watch in sharing.Find(default))
+            {
+                watch.Writer = WriterState.Unknown;
+                watch.Changed(FileChange.Name);
+            }
+        }
     }
 
     private void Tell(Sharing sharing, uint mask, ReadOnlySpan<byte> paddedName)
     {
         foreach (var watch in sharing.Find(paddedName.TrimEnd((byte)0)))
         {
-            if (mask != LibC.InotifyModify) watch.Changed(FileChange.Name);
-            else if (!watch.HasGrown)
+            watch.Writer = GetNextState(watch.Writer, mask);
+            if (mask is not (LibC.InotifyModify or LibC.InotifyCloseWrite))
             {
-                watch.HasGrown = true;
-                _grown.Enqueue(watch);
+                watch.Changed(FileChange.Name);
+                continue;
             }
+
+            if (mask == LibC.InotifyModify) watch.Queued = FileChange.Content;
+            else if (!watch.HasGrown) watch.Queued = FileChange.Closed;
+            if (!watch.HasGrown) _grown.Enqueue(watch);
+            watch.HasGrown = true;
         }
+    }
+
+    private static WriterState GetNextState(WriterState state, uint mask) => (state, mask) switch
+    {
+        (_, LibC.InotifyModify) => WriterState.Unknown,
+        (WriterState.Unknown, LibC.InotifyAttributes) => WriterState.Touched,
+        (WriterState.Touched, LibC.InotifyCloseWrite) => WriterState.Unknown,
+        (_, LibC.InotifyCloseWrite) => WriterState.Closed,
+        _ => state,
+    };
+
+    private enum WriterState : byte
+    {
+        /// <summary>The writer may still have the file open.</summary>
+        Unknown,
+
+        /// <summary>The file's attributes have changed. The next close may be that of touch(1), which opens a file for
+        /// writing, and says nothing about the real writer.</summary>
+        Touched,
+        Closed,
     }
 
     /// <summary>The watches that share one inotify descriptor. A directory can have thousands, each waiting for its own
@@ -290,6 +324,11 @@ public sealed unsafe class FileWatches : IDisposable
 
         /// <summary>Whether the watch is queued to be notified of new data.</summary>
         public bool HasGrown { get; set; }
+
+        /// <summary>The change that the queued watch is notified of.</summary>
+        public FileChange Queued { get; set; }
+
+        public WriterState Writer { get; set; }
 
         public bool IsRemoved { get; set; }
 

@@ -32,6 +32,7 @@ internal static unsafe partial class LibC
 
     public const uint InotifyModify = 0x2;
     public const uint InotifyAttributes = 0x4;
+    public const uint InotifyCloseWrite = 0x8;
     public const uint InotifyMovedTo = 0x80;
     public const uint InotifyCreate = 0x100;
     public const uint InotifyDeleteSelf = 0x400;

@@ -47,6 +47,8 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
 
     public override Task RunAsync(CancellationToken cancel) => _files.RunAsync(cancel);
 
+    public override void Reloaded() => _files.Reloaded();
+
     public override async ValueTask DisposeAsync()
     {
         await _files.DisposeAsync();
@@ -92,6 +94,7 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
             IsExcluded = path => excluded.Exists(glob => glob.Matches(path)),
             FindStart = path => FindAlloyStart(path, isPacked) ?? first?.FindStart() ?? default,
             FlushAfter = isPacked ? null : options.FlushAfter,
+            FlushesClosed = false, // force_flush_period decides alone
         };
     }
 

@@ -12,6 +12,8 @@ namespace Weir.Node.Sources.Files;
 /// <seealso href="docs/formats/file-positions.md"/>
 internal sealed class DiscoveryHorizon(string component, ISourcePositions positions, TimeProvider time)
 {
+    private const string Key = "watched since";
+
     // Longest delay between a file's creation and its discovery. By default, the slowest discovery is discovery.file,
     // which scans every 5 minutes.
     private static readonly TimeSpan DiscoveryDelayMax = TimeSpan.FromMinutes(10);
@@ -20,7 +22,7 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
 
     private static readonly TimeSpan FirstScanDelayMax = TimeSpan.FromSeconds(2);
 
-    private readonly SourceKey _key = new(component, "watched since");
+    private readonly SourceKey _key = new(component, Key);
     private readonly long _startedAt = time.GetTimestamp();
     private long _earlierRuns = long.MaxValue;
 
@@ -39,19 +41,26 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
     /// component was stopped count as new too.</summary>
     public long AllRuns => IsSettled ? ThisRun : Math.Min(ThisRun, _earlierRuns);
 
-    private TimeSpan Uptime => time.GetElapsedTime(_startedAt);
+    /// <summary>Whether the component has never run before.</summary>
+    public bool IsFirstRun => _earlierRuns == long.MaxValue;
 
-    private bool IsSettled => Uptime > DiscoveryDelayMax;
+    /// <summary>Whether discovery has had the time to find all files that were created before this run.</summary>
+    public bool IsSettled => Uptime > DiscoveryDelayMax;
+
+    private TimeSpan Uptime => time.GetElapsedTime(_startedAt);
 
     public void Load()
     {
-        var (stored, delay) = (positions.Find(_key)?.Offset, UnixNanoseconds.Of(DiscoveryDelayMax));
-        // A crash leaves the stored time out of date. Estimate how long the last run lasted from the newest file
-        // modification time in its positions.
-        var lastRead = positions.List(component).Max(position => ReadPart.Of(position)?.Place.Modified);
-        if ((stored is { } since ? Math.Max(since, (lastRead ?? 0) - delay) : lastRead) is { } earlier)
-            _earlierRuns = earlier > UnixNanoseconds.Of(time.GetUtcNow()) ? ThisRun - delay : earlier;
-        if (stored != AllRuns) Store();
+        LoadRuns(component);
+        if (positions.Find(_key)?.Offset != AllRuns) Store();
+    }
+
+    /// <summary>Counts the runs of a source that was renamed to this one, unless this one has run before.</summary>
+    public void Inherit(string former)
+    {
+        if (!IsFirstRun) return;
+        LoadRuns(former);
+        Store();
     }
 
     /// <summary>Stores the time from which files count as new, when the component stops. A run of 10 minutes or less
@@ -59,6 +68,17 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
     public void Save()
     {
         if (IsSettled) Store();
+    }
+
+    private void LoadRuns(string source)
+    {
+        var stored = positions.Find(new SourceKey(source, Key))?.Offset;
+        var delay = UnixNanoseconds.Of(DiscoveryDelayMax);
+        // A crash leaves the stored time out of date. Estimate how long the last run lasted from the newest file
+        // modification time in its positions.
+        var lastRead = positions.List(source).Max(position => ReadPart.Of(position)?.Place.Modified);
+        if ((stored is { } since ? Math.Max(since, (lastRead ?? 0) - delay) : lastRead) is { } earlier)
+            _earlierRuns = earlier > UnixNanoseconds.Of(time.GetUtcNow()) ? ThisRun - delay : earlier;
     }
 
     private void Store() => positions.Begin(new SourcePosition(_key, AllRuns, "")).Release();

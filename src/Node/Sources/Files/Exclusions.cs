@@ -29,7 +29,7 @@ internal sealed class Exclusions(IReadOnlyList<IReadOnlyDictionary<string, strin
             if (query.Path.Length == 0 || query.Exclude.Length == 0) continue;
             try
             {
-                parsed.Add((GlobPattern.Parse(query.Path), GlobPattern.ParseExclusion(query.Exclude)));
+                parsed.Add((GlobPattern.Parse(query.Path).AddLiteral(query.Path), query.ParseExclusion()!));
             }
             catch (GlobException)
             {

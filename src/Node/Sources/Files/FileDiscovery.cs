@@ -23,6 +23,9 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     /// its first scan returns. If null, the targets of the last scan are used instead.</summary>
     public IEnumerable<string>? Followed { private get; set; }
 
+    /// <inheritdoc cref="GlobQuery.PrefersLiterals"/>
+    public bool PrefersLiterals { private get; set; }
+
     /// <summary>Returns a fault for each glob whose scan hangs. Thread-safe.</summary>
     public IReadOnlyList<Fault> FindFaults() => [.. _wanted.SelectMany(glob => glob.FindFaults())];
 
@@ -80,7 +83,7 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
 
     private WatchedGlob GetGlob(IReadOnlyDictionary<string, string> pattern)
     {
-        var query = GlobQuery.Of(pattern);
+        var query = GlobQuery.Of(pattern) with { PrefersLiterals = PrefersLiterals };
         if (!_globs.TryGetValue(query, out var glob)) _globs[query] = glob = new(query, watches, time, wake);
         return glob;
     }

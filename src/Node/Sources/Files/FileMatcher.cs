@@ -14,12 +14,18 @@ internal static class FileMatcher
     public static readonly Fault NoPath = FileFaults.TargetInvalid.Create().With("label", PathLabel);
 
     /// <param name="youngerThan">Files last modified before this time are skipped. In Unix nanoseconds.</param>
+    /// <param name="prefersLiterals">As in <see cref="GlobQuery.PrefersLiterals"/>.</param>
     public static FileMatches Match(
-        IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, long youngerThan, LogFileSystem? fileSystem = null)
+        IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, long youngerThan, LogFileSystem? fileSystem = null,
+        bool prefersLiterals = false)
     {
         var matches = new FileMatches();
         foreach (var pattern in patterns)
-            matches.Add(pattern, GlobQuery.Of(pattern).Find(youngerThan, fileSystem ?? LogFileSystem.Default));
+        {
+            var query = GlobQuery.Of(pattern) with { PrefersLiterals = prefersLiterals };
+            matches.Add(pattern, query.Find(youngerThan, fileSystem ?? LogFileSystem.Default));
+        }
+
         return matches;
     }
 
@@ -37,6 +43,9 @@ internal sealed class FileMatches
 {
     /// <summary>One target for each matched file, in the order of the patterns, and then by path.</summary>
     public List<IReadOnlyDictionary<string, string>> Targets { get; } = [];
+
+    /// <summary>For each glob that leaves files out for their age, those files as they were first seen.</summary>
+    public List<IReadOnlyList<IgnoredFile>> Ignored { get; } = [];
 
     /// <summary>Whether some glob has no result yet, because its first scan has not returned.</summary>
     public bool IsIncomplete { get; set; }
@@ -64,6 +73,7 @@ internal sealed class FileMatches
     {
         BrokenLink ??= result.BrokenLink;
         Unreadable.UnionWith(result.Unreadable);
+        if (result.Ignored.Count > 0) Ignored.Add(result.Ignored);
         if (result.Glob is not null) Globs.Add((result.Glob, pattern));
         foreach (var fault in result.Faults)
         {

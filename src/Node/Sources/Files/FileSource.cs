@@ -31,7 +31,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private readonly FileOwners _owners = new();
     private readonly SemaphoreSlim _archiveTurns = new(ArchivesAtOnceMax);
     private readonly DiscoveryHorizon _horizon;
-    private readonly RenamedJobs _renamed;
+    private readonly RenamedSources _renamed;
+    private readonly FileHistory _history;
     private readonly TargetPaths _targets;
     private readonly ClosedFiles _closed;
     private readonly SourceGaps _gaps;
@@ -57,7 +58,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         _timings = timings ?? new FileTimings();
         _metrics = new FileMetrics(Events.Metrics, Id);
         _horizon = new DiscoveryHorizon(Id, positions, Time);
-        _renamed = new RenamedJobs(host, positions);
+        _renamed = new RenamedSources(host, positions);
+        _history = new FileHistory(host, positions, _horizon, _renamed);
         _targets = new TargetPaths(positions, Id, _owners);
         _wake = new WakeSignal(Time);
         _discovery = new FileDiscovery(watches, Time, _wake);
@@ -111,6 +113,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         await _legacyAccess.WaitAsync(() => FindLegacyFile(Volatile.Read(ref _options)), cancel);
         await using var stopping = cancel.Register(_wake.Pulse);
         _horizon.Load();
+        _renamed.NoteLoaded();
         var deleted = new DeletedFiles(Id, _positions, FileSystem, Time, _targets.Contains);
         try
         {
@@ -128,21 +131,30 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 var globs = ListOrigins(matches, options).SelectMany(origin => origin.Globs).Select(one => one.Glob);
                 if (hasTargets) deleted.Sweep(_tails.Keys, globs, cancel);
                 var period = options.FileMatch.Enabled ? options.FileMatch.SyncPeriod : SweepPeriod;
-                if (_closed.IsSearching && period > ClosedFiles.SearchPeriod) period = ClosedFiles.SearchPeriod;
+                var isBusy = _closed.IsSearching || _history.AwaitsScan;
+                if (isBusy && period > ClosedFiles.SearchPeriod) period = ClosedFiles.SearchPeriod;
                 await _discovery.WaitAsync(CommonPeriod.Rest(period, Time), cancel);
             }
         }
         finally
         {
             await StopTailsAsync();
-            _renamed.ForgetInherited();
+            _history.SaveIgnored();
             _horizon.Save();
         }
+    }
+
+    public override void Reloaded()
+    {
+        _renamed.NoteLoaded();
+        _history.NoteChange();
+        _wake.Pulse();
     }
 
     public override async ValueTask DisposeAsync()
     {
         await StopTailsAsync();
+        _renamed.Dispose();
         _closed.Dispose();
         _discovery.Dispose();
         _wake.Dispose();
@@ -152,6 +164,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     protected override ValueTask ApplyAsync(FileSourceOptions options, CancellationToken cancel)
     {
         _exclusions.Apply(options);
+        _history.NoteChange();
         Volatile.Write(ref _options, options);
         _wake.Pulse();
         return ValueTask.CompletedTask;
@@ -161,6 +174,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     {
         if (_applied is not null && !ReadsAlike(_applied, options)) await StopTailsAsync();
         _applied = options;
+        _discovery.PrefersLiterals = options.IsPromtailJob;
         var matches = await _discovery.ScanAsync(
             options.FileMatch.Enabled ? options.Targets : [], options.FileMatch.IgnoreOlderThan, FileSystem, cancel);
         if (!options.FileMatch.Enabled) matches = ListNamed(options);
@@ -181,7 +195,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
             FileKeys.ReaderOf(one.Key.Path, one.Key.Slot),
             one.Value.Labels.ToArray().Where(label => label.Name != TargetPaths.FileNameLabel))));
         await RetireUnwantedAsync(wanted);
-        if (!_horizon.IsStarting) _renamed.ForgetInherited();
+        await _history.ReviewAsync(options, matches, cancel);
         _lacksLegacy = PrivateTmp.Hides(options.LegacyPositionsFile) && (_lacksLegacy || IsFirstStart);
         await StartMissingAsync(wanted, options, cancel);
         return matches;
@@ -232,16 +246,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var missing = wanted.Where(target => !_tails.ContainsKey(target.Key)).ToList();
         if (missing.Count == 0) return;
         var setting = Setting(options);
-        var paths = missing.Select(one => one.Key.Path);
-        var known = FileKeys.Group(_positions.List(Id), paths);
-        // Take over the positions of a renamed component only if legacy_positions_file is set, as it is for every job
-        // of a converted Promtail configuration. Otherwise, as in Alloy, a renamed component starts afresh.
-        if (options.LegacyPositionsFile.Length > 0)
-        {
-            await _renamed.InheritAsync([.. missing.Select(one => one.Key).Where(key => !known.Contains(key))], cancel);
-            known = FileKeys.Group(_positions.List(Id), paths);
-        }
-
+        await new RenamedFileSources(Id, _positions, _renamed, _horizon)
+            .InheritAsync(missing.ConvertAll(one => one.Key), options, cancel);
+        var known = FileKeys.Group(_positions.List(Id), missing.Select(one => one.Key.Path));
         var added = new List<(FileTail Tail, List<SourcePosition> Positions)>();
         if (_legacy is null || _legacy.IsDenied) _legacy = LegacyPositions.Read(FindLegacyFile(options), Host);
         foreach (var (key, labels) in missing)
@@ -301,12 +308,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
         var damaged = _legacy.Damage is not null;
         if (damaged && options.OnPositionsFileError == PositionsFileError.Skip) return null;
-        var fromEnd = (options.TailFromEnd && options.Decompression is not { Enabled: true })
-            || (damaged && options.OnPositionsFileError == PositionsFileError.RestartFromEnd);
-        if (!fromEnd) return default(StartAt);
-        // Decide by the file's age, not by when its target appeared: a new file is read completely, and an old file's
-        // history is skipped.
-        return new StartAt(Offset: null, _horizon.ThisRun, _horizon.IsStarting);
+        if (options.TailFromEnd && options.Decompression is not { Enabled: true }) return _history.FindStart(path);
+        var fromEnd = damaged && options.OnPositionsFileError == PositionsFileError.RestartFromEnd;
+        return fromEnd ? new StartAt(Offset: null, _horizon.ThisRun, _horizon.IsStarting) : default(StartAt);
     }
 
     private FileTailSetting Setting(FileSourceOptions options) => new()
@@ -332,6 +336,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
             ?? throw new ComponentException($"encoding \"{options.Encoding}\" is unknown; use an IANA name"),
         Polling = options.FileWatch,
         FlushAfter = options.FlushAfter,
+        FlushesClosed = options.FlushesClosed,
         Decompression = options.Decompression is { Enabled: true } compressed ? compressed : null,
         ArchiveTurns = _archiveTurns,
     };

@@ -30,8 +30,8 @@ public sealed record FileSourceOptions : IValidated
     [Argument("on_positions_file_error")]
     public PositionsFileError OnPositionsFileError { get; init; } = PositionsFileError.RestartFromBeginning;
 
-    /// <summary>Whether old files without a position are read from their end. New files are read from their
-    /// start.</summary>
+    /// <summary>Whether to skip what files held when their path or glob was added. Files that begin later are read from
+    /// their start.</summary>
     [Argument("tail_from_end")]
     public bool TailFromEnd { get; init; }
 
@@ -47,6 +47,10 @@ public sealed record FileSourceOptions : IValidated
     [Block("file_match")]
     public FileMatchOptions FileMatch { get; init; } = new();
 
+    /// <summary>Whether the source takes the place of a Promtail job. Every converted job has a positions
+    /// file.</summary>
+    internal bool IsPromtailJob => LegacyPositionsFile.Length > 0;
+
     // The following settings are set only by otelcol.receiver.filelog, which reads through this source.
 
     /// <summary>Whether a path is left out though a pattern matches it.</summary>
@@ -57,6 +61,9 @@ public sealed record FileSourceOptions : IValidated
 
     /// <inheritdoc cref="FileTailSetting.FlushAfter"/>
     internal TimeSpan? FlushAfter { get; init; }
+
+    /// <inheritdoc cref="FileTailSetting.FlushesClosed"/>
+    internal bool FlushesClosed { get; init; } = true;
 
     public void Validate(OptionProblems problems)
     {

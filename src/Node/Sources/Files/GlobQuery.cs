@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Globbing;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Routing.Foundation.Faults;
@@ -7,8 +8,19 @@ namespace Weir.Node.Sources.Files;
 /// <summary>The glob of a target and its exclusion, without the labels.</summary>
 internal sealed record GlobQuery(string Path, string Exclude)
 {
+    /// <summary>Whether a text that names an existing file means only that file, as in Promtail. In Alloy, it is always
+    /// a glob.</summary>
+    public bool PrefersLiterals { get; init; }
+
     public static GlobQuery Of(IReadOnlyDictionary<string, string> pattern) => new(
         pattern.GetValueOrDefault(FileMatcher.PathLabel, ""), pattern.GetValueOrDefault(FileMatcher.ExcludeLabel, ""));
+
+    /// <summary>Parses the exclusion, without I/O. It also covers the file that its text names literally, so that such
+    /// a file is never sent, even if it appears during a scan.</summary>
+    /// <returns>Null if there is no exclusion.</returns>
+    /// <exception cref="GlobException">The exclusion is malformed.</exception>
+    public GlobPattern? ParseExclusion() =>
+        Exclude.Length > 0 ? GlobPattern.ParseExclusion(Exclude).AddLiteral(Exclude) : null;
 
     /// <param name="youngerThan">Files last modified before this time are skipped. In Unix nanoseconds.</param>
     public GlobResult Find(long youngerThan, LogFileSystem fileSystem)
@@ -16,13 +28,23 @@ internal sealed record GlobQuery(string Path, string Exclude)
         if (Path.Length == 0) return new GlobResult { Faults = [FileMatcher.NoPath] };
         try
         {
-            var glob = GlobPattern.Parse(Path);
-            var exclude = Exclude.Length > 0 ? GlobPattern.ParseExclusion(Exclude) : null;
+            var glob = FindLiteral(Path, fileSystem) ?? GlobPattern.Parse(Path);
+            var exclude = FindLiteral(Exclude, fileSystem) ?? ParseExclusion();
             var (files, walk) = GlobWalker.Find(glob, exclude, fileSystem);
+            var young = new List<string>();
+            var ignored = new List<IgnoredFile>();
+            foreach (var file in files)
+            {
+                if (youngerThan > 0 && fileSystem.TryStat(file, out var facts, out _) && facts.Modified < youngerThan)
+                    ignored.Add(new IgnoredFile(file, facts));
+                else young.Add(file);
+            }
+
             return new GlobResult
             {
                 Glob = glob,
-                Files = [.. files.Where(file => !IsOld(file))],
+                Files = young,
+                Ignored = ignored,
                 Folders = walk.Folders,
                 Unreadable = [.. walk.Unreadable.Keys],
                 Faults = [.. walk.Unreadable.Values],
@@ -34,9 +56,6 @@ internal sealed record GlobQuery(string Path, string Exclude)
         {
             return new GlobResult { Faults = [FileFaults.TargetInvalid.Create().With("error", wrong.Message)] };
         }
-
-        bool IsOld(string file) =>
-            youngerThan > 0 && fileSystem.TryStat(file, out var facts, out _) && facts.Modified < youngerThan;
     }
 
     /// <summary>Chooses the matching paths among known ones, without I/O.</summary>
@@ -46,7 +65,7 @@ internal sealed record GlobQuery(string Path, string Exclude)
         try
         {
             var glob = GlobPattern.Parse(Path);
-            var exclude = Exclude.Length > 0 ? GlobPattern.ParseExclusion(Exclude) : null;
+            var exclude = ParseExclusion();
             var files = paths.Where(path => glob.Matches(path) && exclude?.Matches(path) != true);
             return new GlobResult { Glob = glob, Files = [.. files.Distinct().Order(StringComparer.Ordinal)] };
         }
@@ -54,6 +73,13 @@ internal sealed record GlobQuery(string Path, string Exclude)
         {
             return new GlobResult(); // the glob's scan reports the error
         }
+    }
+
+    private GlobPattern? FindLiteral(string text, LogFileSystem fileSystem)
+    {
+        if (!PrefersLiterals || text.Length == 0) return null;
+        var exists = fileSystem.TryStat(AbsolutePath.Of(text), out var facts, out _);
+        return exists && facts.Kind != FileKind.Directory ? GlobPattern.CreateLiteral(text) : null;
     }
 }
 
@@ -64,6 +90,9 @@ internal sealed record GlobResult
     public GlobPattern? Glob { get; init; }
 
     public IReadOnlyList<string> Files { get; init; } = [];
+
+    /// <summary>The matching files that are too old.</summary>
+    public IReadOnlyList<IgnoredFile> Ignored { get; init; } = [];
 
     /// <summary>Folders that a matching file may appear in.</summary>
     public HashSet<string> Folders { get; init; } = [];

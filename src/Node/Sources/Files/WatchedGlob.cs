@@ -10,6 +10,9 @@ namespace Weir.Node.Sources.Files;
 internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProvider time, WakeSignal wake)
     : IDisposable
 {
+    // A folder can have any number of old logs. Those that were written to last are the likeliest to wake up.
+    private const int IgnoredFilesMax = 10_000;
+
     private readonly Dictionary<string, IDisposable> _folders = new(StringComparer.Ordinal);
     private readonly HangWatch _hangs = new(time);
     private volatile GlobResult? _result;
@@ -74,7 +77,10 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
         // If the file list has not changed, keep the previous list. Otherwise each scan would leave thousands of dead
         // strings in the garbage collector's older generations.
         var before = _result?.Files ?? [];
-        _result = before.SequenceEqual(result.Files) ? result with { Files = before } : result;
+        _result = result with
+        {
+            Files = before.SequenceEqual(result.Files) ? before : result.Files, Ignored = KeepFirstIgnored(result),
+        };
         Pause = ScanPause.Calculate(time.GetElapsedTime(started), ThreadUsage.Read().Subtract(usage));
         Volatile.Write(ref _scannedAt, time.GetTimestamp());
     }
@@ -83,6 +89,15 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     {
         foreach (var watch in _folders.Values) watch.Dispose();
         _folders.Clear();
+    }
+
+    /// <summary>Keeps the ignored files of the first scan that had any. When such a file is written to, its earlier
+    /// size tells where its history ends.</summary>
+    private IReadOnlyList<IgnoredFile> KeepFirstIgnored(GlobResult result)
+    {
+        var first = _result?.Ignored ?? [];
+        if (first.Count > 0) return first;
+        return [.. result.Ignored.OrderByDescending(file => file.Facts.Modified).Take(IgnoredFilesMax)];
     }
 
     /// <returns>True if a new watch was added.</returns>

@@ -16,6 +16,7 @@ internal sealed class JournalSource : Component<JournalSourceOptions>, IProgress
     private readonly RunningArguments<JournalSourceOptions> _arguments = new();
     private readonly JournalContext _context;
     private readonly LegacyAccess _legacy;
+    private readonly RenamedSources _renamed;
     private readonly NamespaceReaders _namespaces;
     private volatile JournalReader? _main;
 
@@ -25,6 +26,7 @@ internal sealed class JournalSource : Component<JournalSourceOptions>, IProgress
     {
         _context = new JournalContext(host, positions, open);
         _legacy = new LegacyAccess(host, positions);
+        _renamed = new RenamedSources(host, positions);
         _namespaces = new NamespaceReaders(_context, () => Options);
     }
 
@@ -55,7 +57,19 @@ internal sealed class JournalSource : Component<JournalSourceOptions>, IProgress
     public override async Task RunAsync(CancellationToken cancel)
     {
         await _legacy.WaitAsync(() => Alloy.PositionsOf(Id, Options.LegacyPosition?.File ?? ""), cancel);
+        Reloaded();
+        await _renamed.InheritAllAsync(cancel);
         await _arguments.RunAsync(FollowAsync, cancel);
+    }
+
+    /// <inheritdoc/>
+    public override void Reloaded() => _renamed.NoteLoaded($"{Options.Path} {Options.Matches}");
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        _renamed.Dispose();
+        return base.DisposeAsync();
     }
 
     /// <inheritdoc/>

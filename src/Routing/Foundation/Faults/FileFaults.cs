@@ -213,7 +213,8 @@ internal static class FileFaults
 
     public static readonly FaultKind LineIncomplete = new("file.line_incomplete", FaultLevel.Warning)
     {
-        Meaning = "The last bytes of a file have waited 10 seconds for a line feed.",
+        Meaning = "The last bytes of a file have waited 10 seconds for a line feed, and their writer may still have "
+            + "the file open.",
         Cause = "[[{subject}: ]]the last line is incomplete",
         Remedy = "make the application end each line with a line feed and flush it",
     };
@@ -243,10 +244,10 @@ internal static class FileFaults
             + "the time in its first line",
     };
 
-    public static readonly FaultKind RotatedExcluded = new("file.rotated_excluded", FaultLevel.Note)
+    public static readonly FaultKind RotatedExcluded = new("file.rotated_excluded", FaultLevel.Warning)
     {
         Meaning = "An excluded file may be a rotated file of a log, but its name or its times leave doubt, so it is "
-            + "not read. The note lasts an hour.",
+            + "not read. It is only a note if the file is probably another log. It lasts an hour.",
         Cause = "[[{subject}: ]]{rotated} may be a rotated file with unread lines, but is excluded and not read",
         Remedy = "if it is a rotated file, add an uncompressed copy to the targets, and name future ones like "
             + "app.log.1 or stop excluding them",

@@ -67,12 +67,16 @@ public sealed class PlanSourceTests
     [InlineData("docker", Container, "container logs")]
     [InlineData("journal", Constant, "entries")]
     [InlineData("api", Constant, null)]
-    public async Task Renaming_a_source_warns_if_it_loses_positions(string kind, string arguments, string? warning)
+    public async Task Renaming_a_source_warns_if_its_destination_changes_too(
+        string kind, string arguments, string? warning)
     {
         var current = Configure(kind, arguments);
+        var renamed = current.Replace("\"s\"", "\"renamed\"");
 
-        var report = await new PlanRig().PlanAsync(current, current.Replace("\"s\"", "\"renamed\""));
+        var same = await new PlanRig().PlanAsync(current, renamed);
+        var report = await new PlanRig().PlanAsync(current, renamed.Replace("127.0.0.1:1/", "127.0.0.1:2/"));
 
+        Assert.Empty(same.Warnings);
         Assert.Equal("", report.Hosts[0].Reason);
         if (warning is null) Assert.Empty(report.Warnings);
         else Assert.Contains(warning, Assert.Single(report.Warnings).Message);

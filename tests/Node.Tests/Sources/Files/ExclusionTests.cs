@@ -2,6 +2,7 @@ using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Identity;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Node.Tests.Sources.FileLog;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
@@ -166,7 +167,7 @@ public sealed class ExclusionTests : IAsyncLifetime
 
     [Fact]
     [Provokes("file.rotated_excluded")]
-    public async Task A_likely_generation_that_is_left_unread_is_a_note()
+    public async Task A_likely_generation_that_is_left_unread_is_a_warning()
     {
         await ReadFirstAsync("a-*");
         await _files.KillAsync();
@@ -179,6 +180,67 @@ public sealed class ExclusionTests : IAsyncLifetime
 
         Assert.Equal(["new"], _files.Receiver.Texts);
         Assert.Equal(["a-2026-03-01.log"], Notes);
+        Assert.Equal(FaultLevel.Warning, Assert.Single(_files.ReadProgress().Faults).Level);
+    }
+
+    [Fact]
+    public async Task A_neighbour_with_a_rotated_name_raises_no_alarm_at_a_watched_rotation()
+    {
+        await ReadFirstAsync("a.log.2026*");
+        _files.Rewrite("a.log.20260301", "private\n");
+
+        Rotate("number", 1);
+        await _files.Receiver.UntilLineAsync("after 1");
+
+        Assert.Equal(["first", "after 1"], _files.Receiver.Texts);
+        Assert.All(_files.ReadProgress().Faults, fault => Assert.Equal(FaultLevel.Note, fault.Level));
+    }
+
+    [Theory]
+    [InlineData("*.gz", "", "infix and compress", true)]
+    [InlineData("*.gz", "", "infix copy compress", true)]
+    [InlineData("*.gz", "first\n", "infix and compress", true)]
+    [InlineData("*.{gz,zip}", "first\n", "infix copy compress", true)]
+    [InlineData("a-*.gz", "", "infix and compress", false)]
+    [InlineData("{*.gz,a-*.log}", "", "infix and compress", false)]
+    public async Task Dated_archives_of_an_outage_arrive_if_only_their_suffix_excludes_them(
+        string excluded, string read, string rotation, bool isRead)
+    {
+        _files.Write("a.log", read);
+        await StartAsync(excluded);
+        await _files.UntilDurableAsync("a.log", read.Length);
+        await _files.KillAsync();
+
+        for (var day = 1; day <= 3; day++) Rotate(rotation, day);
+        File.Delete(_files.PathOf("a-2026-03-01.log.gz"));
+        await StartAsync(excluded);
+        await _files.Receiver.UntilLineAsync("after 3");
+
+        Assert.Equal(isRead ? ["after 1", "after 2", "after 3"] : ["after 3"], _files.Receiver.Texts);
+        Assert.Equal(isRead, !Notes.Any());
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("first\n", false)]
+    [InlineData("first\n", true)]
+    public async Task A_dated_archive_is_private_if_the_log_had_not_been_rotated_by_then(string read, bool rotates)
+    {
+        _files.Write("a.log", read);
+        await StartAsync("*.gz");
+        await _files.UntilDurableAsync("a.log", read.Length);
+        await _files.KillAsync();
+
+        _files.Rewrite("a-2026-03-01.log", "private\n");
+        _files.Compress("a-2026-03-01.log", keepsTime: true);
+        if (rotates) Rotate("number", 1);
+        await StartAsync("*.gz");
+        await Signals.PollAsync("the first search", () => _files.States is [{ Inode: > 0 }]);
+        Assert.Empty(_files.ReadProgress().Faults);
+        _files.Write("a.log", "new\n");
+        await _files.Receiver.UntilLineAsync("new");
+
+        Assert.DoesNotContain("private", _files.Receiver.Texts);
     }
 
     [Fact]

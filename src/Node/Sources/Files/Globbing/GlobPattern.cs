@@ -40,6 +40,16 @@ public sealed class GlobPattern
         one == AnyDepth || one.StartsWith(AnyDepth + "/", StringComparison.Ordinal)
             ? $"/{one}" : FromWorkingDirectory(one));
 
+    /// <summary>Creates a pattern that matches only this path, whatever characters it has.</summary>
+    internal static GlobPattern CreateLiteral(string path)
+    {
+        var names = AbsolutePath.NamesOf(AbsolutePath.Of(path));
+        return new GlobPattern([[.. names.Select(name => GlobSegment.Parse(Escape(name), path))]]);
+    }
+
+    /// <summary>Creates a pattern that matches what this one matches, and also a literal path.</summary>
+    internal GlobPattern AddLiteral(string path) => new([.. _alternatives, .. CreateLiteral(path)._alternatives]);
+
     public bool Matches(string path)
     {
         var names = AbsolutePath.NamesOf(path).ToArray();
@@ -62,13 +72,12 @@ public sealed class GlobPattern
         return new GlobPattern([.. alternatives]);
     }
 
-    private static string FromWorkingDirectory(string glob)
-    {
-        if (glob.StartsWith('/')) return glob;
-        var literal = Environment.CurrentDirectory
-            .Select(one => one is '*' or '?' or '[' or '\\' ? $"\\{one}" : $"{one}");
-        return $"{string.Concat(literal)}/{glob}";
-    }
+    private static string FromWorkingDirectory(string glob) =>
+        glob.StartsWith('/') ? glob : $"{Escape(Environment.CurrentDirectory)}/{glob}";
+
+    /// <summary>Escapes the wildcards of a text in which braces are not expanded.</summary>
+    private static string Escape(string text) =>
+        string.Concat(text.Select(one => one is '*' or '?' or '[' or '\\' ? $"\\{one}" : $"{one}"));
 
     /// <summary>Matches path segments. Backtracks only to the last <c>**</c>, so the cost stays polynomial.</summary>
     private static bool Matches(GlobSegment[] segments, string[] names)

@@ -5,7 +5,8 @@ namespace Weir.Node.Sources.Files.Identity;
 
 /// <summary>The evidence for and against an excluded file being a rotated file of a tailed log.</summary>
 /// <param name="HasGenerationName">Whether the file's name is the log's whole name plus a number or date, or follows
-/// the naming scheme of a file that is known to be a rotated file of the log.</param>
+/// the naming scheme of a file that is known to be a rotated file of the log. Also true for a dated archive that was
+/// made after the last read, if only its compression suffix excludes it.</param>
 /// <param name="IsContemporary">Whether the file already existed while the tailed file still had the log's name. It
 /// then cannot be a later rotation of that log.</param>
 internal readonly record struct ExclusionEvidence(bool HasGenerationName, bool IsContemporary);
@@ -16,7 +17,9 @@ internal readonly record struct ExclusionEvidence(bool HasGenerationName, bool I
 /// it.</param>
 /// <param name="SeenUntil">The tail knows all current and rotated files of its path that were created before this time.
 /// In Unix nanoseconds.</param>
-internal readonly record struct FollowedFile(Sibling File, long SeenUntil);
+/// <param name="QuietUntil">The log had not changed at this time, so no file from before it can be an unseen rotated
+/// file. In Unix nanoseconds.</param>
+internal readonly record struct FollowedFile(Sibling File, long SeenUntil, long QuietUntil);
 
 /// <summary>Distinguishes rotated files that an exclusion such as <c>*.gz</c> happens to cover from files that it is
 /// meant to keep private. Pure: no I/O, no clock.</summary>
@@ -24,9 +27,21 @@ internal static class ExclusionRules
 {
     /// <param name="current">The file that the path names now; default if there is none.</param>
     /// <param name="proven">The rotated files that are known by their inode or content.</param>
+    /// <param name="isExcludedBySuffix">Whether the exclusion covers the file only because it is compressed.</param>
     public static ExclusionEvidence Weigh(
-        Sibling file, in FileFacts current, in FollowedFile followed, IEnumerable<Sibling> proven) => new(
-        file.ExtendsName || proven.Any(other => HaveSameScheme(file, other)), IsContemporary(file, current, followed));
+        Sibling file, in FileFacts current, in FollowedFile followed, IEnumerable<Sibling> proven,
+        bool isExcludedBySuffix)
+    {
+        var isContemporary = IsContemporary(file, current, followed);
+        var hasGenerationName = file.ExtendsName || proven.Any(other => HaveSameScheme(file, other));
+        var isDatedArchive = isExcludedBySuffix && file.Kinship == Kinship.Rotated && file.AddsDate;
+        if (hasGenerationName || !isDatedArchive) return new ExclusionEvidence(hasGenerationName, isContemporary);
+
+        var isSeparate = isContemporary || GetCreation(file.Facts) <= followed.QuietUntil;
+        return new ExclusionEvidence(HasGenerationName: !isSeparate, IsContemporary: isSeparate);
+    }
+
+    private static long GetCreation(in FileFacts file) => file.Born == 0 ? file.Modified : file.Born;
 
     private static bool HaveSameScheme(Sibling file, Sibling other) =>
         file.Kinship == other.Kinship && RotatedNames.GetScheme(file.Path) == RotatedNames.GetScheme(other.Path);
@@ -34,7 +49,7 @@ internal static class ExclusionRules
     private static bool IsContemporary(Sibling file, in FileFacts current, in FollowedFile followed)
     {
         var facts = file.Facts;
-        var created = facts.Born == 0 ? facts.Modified : facts.Born;
+        var created = GetCreation(facts);
         if (created < followed.SeenUntil) return true;
         // The file was created after the current log, and does not look like a copy of it. It is therefore a separate
         // log that exists beside the current one.

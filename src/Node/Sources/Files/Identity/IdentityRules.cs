@@ -40,7 +40,7 @@ internal enum FileVerdict : byte
     Doubtful,
 
     /// <summary>The file may have unread lines of the path, but the configuration excludes it, and there is too little
-    /// evidence that it is a rotated file. It gets a note, and is not read.</summary>
+    /// evidence that it is a rotated file. It is reported, and is not read.</summary>
     Excluded,
 
     /// <summary>It probably has unread lines of the path, and cannot be read.</summary>

@@ -91,6 +91,18 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
     public ReadOnlySpan<byte> TrimCarriageReturn(ReadOnlySpan<byte> line) =>
         line.Length >= UnitBytes && UnitAt(line[^UnitBytes..]) == '\r' ? line[..^UnitBytes] : line;
 
+    /// <summary>Measures a line end that arrives after its line was sent without one.</summary>
+    /// <param name="sent">The last bytes that were read.</param>
+    /// <param name="next">The bytes after them.</param>
+    /// <returns>The length of the LF or CR LF at the start of <paramref name="next"/>. 0 if there is none, or if
+    /// <paramref name="sent"/> ends with a line feed.</returns>
+    public int MeasureLateLineEnd(ReadOnlySpan<byte> sent, ReadOnlySpan<byte> next)
+    {
+        if (sent.Length < UnitBytes || UnitAt(sent[^UnitBytes..]) == '\n') return 0;
+        var end = IndexOfLineFeed(next[..Math.Min(next.Length, 2 * UnitBytes)]);
+        return end >= 0 && TrimCarriageReturn(next[..end]).IsEmpty ? end + UnitBytes : 0;
+    }
+
     /// <summary>Removes the zero units at the end. The zero bytes within a character stay.</summary>
     /// <param name="bytes">A whole number of code units.</param>
     public ReadOnlySpan<byte> TrimZeros(ReadOnlySpan<byte> bytes) =>

@@ -5,7 +5,7 @@ namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Reports hints about a path's content, such as a wrong encoding or a missing line feed, once the tail has
 /// caught up.</summary>
-internal sealed class FileHints(TailedPath path, Generations files)
+internal sealed class FileHints(TailedPath path, Generations files, LastLine lastLine)
 {
     private readonly FileTimings _timings = path.Setting.Timings;
     private readonly MountedFile _mount = new(path);
@@ -63,6 +63,7 @@ internal sealed class FileHints(TailedPath path, Generations files)
     private bool IsWaiting(Generation? file)
     {
         if (file is null || path.IsArchive || file.Cursor.Available <= 0) _waiting = null;
+        else if (lastLine.FindDelay(file) > TimeSpan.Zero) _waiting = null; // the line is about to be sent
         else if (_waiting is not var (before, offset, since) || before != file || offset != file.Cursor.Offset)
             _waiting = (file, file.Cursor.Offset, Now);
         else if (path.IsOver(_timings.LineEndPatience, since))

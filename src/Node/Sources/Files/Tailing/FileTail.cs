@@ -24,6 +24,7 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly LongerCopies _copies;
     private readonly MatchedCopy _matched;
     private readonly PathFollower _follower;
+    private readonly LastLine _lastLine;
     private readonly GenerationReader _reader;
     private readonly FileHints _hints;
     private readonly CancellationTokenSource _stop = new();
@@ -46,8 +47,9 @@ internal sealed class FileTail : IAsyncDisposable
         _matched = new MatchedCopy(_path, _folder);
         var start = new StartPoint(_path, _files, _folder, _matched, startAt);
         _follower = new PathFollower(_path, _watch, _files, _folder, start, _recorder, _copies, _original, _matched);
-        _reader = new GenerationReader(_path, _watch, _files, _follower);
-        _hints = new FileHints(_path, _files);
+        _lastLine = new LastLine(_path);
+        _reader = new GenerationReader(_path, _watch, _files, _follower, _lastLine);
+        _hints = new FileHints(_path, _files, _lastLine);
     }
 
     /// <summary>The tail's state for the admin API.</summary>
@@ -80,7 +82,7 @@ internal sealed class FileTail : IAsyncDisposable
         var faults = _path.Hangs.FindFaults(Path);
         var deleted = _path.DeletedBytes;
         if (deleted > 0) faults = [.. faults, FileFaults.DeletedUnread.Create(Path).With("bytes", deleted)];
-        var excluded = _path.ExclusionNote;
+        var excluded = _path.ExclusionFault;
         if (excluded is not null) faults = [.. faults, excluded];
         var skip = _path.SkipNote;
         return skip is null ? faults : [.. faults, skip];
@@ -324,6 +326,8 @@ internal sealed class FileTail : IAsyncDisposable
             if (file.Inlet.HoldsLines) wait = Shorter(wait, _setting.Timings.Release);
             if (_setting.FlushAfter is { } quiet && !file.IsGone && file.Cursor.Available > 0)
                 wait = Shorter(wait, quiet);
+            var untilDue = _lastLine.FindDelay(file);
+            if (untilDue > TimeSpan.Zero && file.Cursor.Available > 0) wait = Shorter(wait, untilDue.Value);
             var awaitsQuiet = file.IsReplaced || (_path.IsArchive && !file.IsDamageCounted);
             if (awaitsQuiet) wait = Shorter(wait, _setting.Timings.PartialQuiet);
             var delay = _reader.GetDelay(file);

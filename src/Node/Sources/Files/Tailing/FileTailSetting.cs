@@ -40,9 +40,12 @@ internal sealed record FileTailSetting
     public required TextFormat Format { get; init; }
     public required FileWatchOptions Polling { get; init; }
 
-    /// <summary>The idle time after which a last line without a line feed is sent. If null, the line waits until the
-    /// file is replaced.</summary>
+    /// <summary>The idle time after which a last line without a line feed is sent. If null, idleness alone sends
+    /// nothing.</summary>
     public TimeSpan? FlushAfter { get; init; }
+
+    /// <summary>Whether a last line without a line feed is sent after its writer has closed the file.</summary>
+    public bool FlushesClosed { get; init; }
 
     /// <summary>Null if the files are not compressed.</summary>
     public required DecompressionOptions? Decompression { get; init; }

@@ -18,6 +18,10 @@ public sealed record FileTimings
     /// a compressed file is closed, or counts as damaged.</summary>
     public TimeSpan PartialQuiet { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>A last line without a line feed is sent this long after its writer has closed the file. A script that
+    /// opens its log for each write can finish the line until then.</summary>
+    public TimeSpan ClosedQuiet { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>A hint is shown when an incomplete line has waited this long for its line feed.</summary>
     public TimeSpan LineEndPatience { get; init; } = TimeSpan.FromSeconds(10);
 

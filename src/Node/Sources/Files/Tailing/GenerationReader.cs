@@ -21,7 +21,8 @@ internal enum PassOutcome : byte
 
 /// <summary>Reads the rotated and current files of a path (its generations), oldest first, and sends their lines to the
 /// pipeline.</summary>
-internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generations files, PathFollower follower)
+internal sealed class GenerationReader(
+    TailedPath path, TailWatch watch, Generations files, PathFollower follower, LastLine lastLine)
 {
     private readonly FileTailSetting _setting = path.Setting;
     private readonly LineReader _lines = new(
@@ -128,7 +129,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                 return SurveyBefore(file) ?? atEnd;
             }
 
-            var flush = IsLastLineDue(file);
+            var flush = lastLine.IsDue(file);
             var read = _lines.Read(file.Cursor, path.Labels, flush, out var batch);
             path.Hangs.SetAccessing(false);
             switch (read)
@@ -150,6 +151,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                 default:
                     // The end was just found, so read again to flush the last line.
                     if (content.IsComplete && !flush) break;
+                    // Store a skipped line feed as read, or a stop would record it as unread data.
+                    if (file.Cursor.Offset > from && file.IsBegun && !file.HoldsLines) file.Keep();
                     content.Rest();
                     file.NoteRead(isAtEnd: true);
                     // If nothing was read from this file yet, search for older files. It may have been written to,
@@ -159,15 +162,6 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
 
         return PassOutcome.CaughtUp;
-    }
-
-    /// <summary>Whether a last line without a line feed should be sent now. In a damaged compressed file, such a line
-    /// is never sent.</summary>
-    private bool IsLastLineDue(Generation file)
-    {
-        if (file.File.IsCompressed) return file.File.Content.IsComplete;
-        if (_setting.FlushAfter is { } quiet && path.IsOver(quiet, file.ChangedAt)) return true;
-        return file.IsReplaced && path.IsOver(_setting.Timings.PartialQuiet, file.ChangedAt);
     }
 
     private PassOutcome HandleTruncation(Generation file, in ReadPart read)

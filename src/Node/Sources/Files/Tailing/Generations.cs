@@ -22,6 +22,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     private long _sequence;
     private long _started;
     private long _recoveredUntil; // The latest modification time in the positions that were stored before this start.
+    private long _quietUntil;
 
     public FinishedFiles Finished { get; } = new(path.Setting.Positions, new FormerFiles(path));
 
@@ -103,19 +104,23 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         return new PathHistory(since, lastRead, compressedAfter, facts.Identity != named && facts.Changed < since);
     }
 
+    /// <summary>Describes the followed file. If the log is unchanged, also notes that the listed files were not rotated
+    /// from it, so that a later write does not make them look like generations.</summary>
     /// <param name="named">The file that the path names now.</param>
-    public FollowedFile FindFollowed(List<Sibling> siblings, FileIdentity named)
+    public FollowedFile ReviewFollowed(List<Sibling> siblings, FileIdentity named)
     {
         // Find the time before which all rotated files are known. The folder is searched before a file is first read,
         // and that search opens all generations that exist by then.
         var seenUntil = Finished.All.Select(one => one.Read.Place.Modified)
             .Concat(_files.Where(file => !file.IsGone && file.Identity == named).Select(file => file.Born))
             .Append(_recoveredUntil).Max();
+        if (siblings.Exists(file => file.Facts.Identity == named && file.Facts.Changed <= seenUntil))
+            _quietUntil = Math.Max(_quietUntil, siblings.Max(file => file.Facts.Changed));
         var followed = _files.FindLast(file => !file.IsGone && (file.IsBegun || file.Identity != named));
-        if (followed is null) return new FollowedFile(default, seenUntil);
+        if (followed is null) return new FollowedFile(default, seenUntil, _quietUntil);
         var listed = siblings.Find(file => file.Facts.Identity == followed.Identity);
-        return new FollowedFile(
-            listed with { Facts = followed.File.Peek(), IsCompressed = followed.File.IsCompressed }, seenUntil);
+        listed = listed with { Facts = followed.File.Peek(), IsCompressed = followed.File.IsCompressed };
+        return new FollowedFile(listed, seenUntil, _quietUntil);
     }
 
     /// <summary>Whether a file holds nothing but the first bytes of a generation in another file.</summary>

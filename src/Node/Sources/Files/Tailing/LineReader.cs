@@ -138,6 +138,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         FileCursor file, LogBatch batch, ReadOnlySpan<byte> window, LabelSet labels, bool flush, int limit)
     {
         var overlap = file.Tail.Length;
+        if (TrySkipLateLineEnd(file, window)) return Step.Again;
         var timestamp = ArrivalTime.GetNext(_lastTimestamp, UnixNanoseconds.Of(time.GetUtcNow()));
         var linesMax = limit / BytesPerEntry;
         var plain = file.Format!.Encoding is null;
@@ -160,6 +161,16 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         file.Advance(file.Offset + consumed, window[..(overlap + consumed)]);
         if (plain) _cleaner.Clean(batch, window.Slice(overlap, consumed));
         return batch.Count > 0 ? Step.Lines : Step.Again;
+    }
+
+    /// <summary>Skips the line feed of a line that was already sent, so that it makes no empty line.</summary>
+    private static bool TrySkipLateLineEnd(FileCursor file, ReadOnlySpan<byte> window)
+    {
+        var overlap = file.Tail.Length;
+        var length = file.Format!.MeasureLateLineEnd(file.Tail, window[overlap..]);
+        if (length == 0 || file.Offset <= file.Format.MarkBytes) return false;
+        file.Advance(file.Offset + length, window[..(overlap + length)]);
+        return true;
     }
 
     private static int LineLength(ReadOnlySpan<byte> bytes)

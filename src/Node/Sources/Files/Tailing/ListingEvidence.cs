@@ -15,7 +15,8 @@ internal static class ListingEvidence
         List<Sibling> proven = [.. siblings.Where(file => files.HasHeld(file.Facts)), .. archives];
         var history = files.GetHistory(current.Identity);
         var excluded = FindExcluded(path, siblings);
-        var followed = excluded.Count == 0 ? default : files.FindFollowed(siblings, current.Identity);
+        var isExcluded = excluded.Count == 0 ? null : path.Setting.FindExclusion(path.Name);
+        var followed = excluded.Count == 0 ? default : files.ReviewFollowed(siblings, current.Identity);
         if (followed.File.Path is null && archives.Count > 0) followed = followed with { File = archives[^1] };
         return siblings.ConvertAll(file => new FileEvidence(file, current)
         {
@@ -23,8 +24,15 @@ internal static class ListingEvidence
             IsKnownInode = files.HasHeld(file.Facts),
             IsKnownScheme = proven.Exists(other => other.Kinship == file.Kinship),
             IsOtherTarget = file.Path != path.Name && !file.IsCompressed && path.Setting.Targets.Contains(file.Path),
-            Exclusion = excluded.Contains(file.Path) ? ExclusionRules.Weigh(file, current, followed, proven) : null,
+            Exclusion = excluded.Contains(file.Path)
+                ? ExclusionRules.Weigh(file, current, followed, proven, IsExcludedBySuffix(file)) : null,
         });
+
+        // An exclusion such as *.gz would cover the log's own name with that suffix too. One such as shop_*.gz would
+        // not, and is aimed at these files.
+        bool IsExcludedBySuffix(Sibling file) => file.IsCompressed
+            && !isExcluded!(Path.ChangeExtension(file.Path, null))
+            && isExcluded(path.Name + Path.GetExtension(file.Path));
     }
 
     /// <summary>Finds the paths of the excluded files. A file stays excluded when it is compressed.</summary>

@@ -38,6 +38,9 @@ internal sealed class OpenedFile(
 
     public bool IsWatched => watch is not null;
 
+    /// <inheritdoc cref="FileWatches.IsClosedByWriter"/>
+    public bool IsClosedByWriter => FileWatches.IsClosedByWriter(watch);
+
     /// <summary>The file's current size. Does not update <see cref="Facts"/>.</summary>
     public long Size => Peek().Size;
 

@@ -20,7 +20,7 @@ internal sealed class PathSurvey(
     TailedPath path, Generations files, PathFolder folder, StartPoint start, LongerCopies copies, MatchedCopy matched)
 {
     private Fault? _doubt;
-    private string? _excluded;
+    private FileEvidence? _excluded;
     private Unopened? _unopened;
 
     /// <param name="emptied">A generation whose truncation had not been noticed. It must be handled first, or its copy
@@ -53,7 +53,7 @@ internal sealed class PathSurvey(
             if (emptied is not null || !Siblings.AreSame(siblings, folder.List()) || folder.Failure is not null)
                 return null;
             folder.EndSurvey();
-            if (_excluded is not null) path.ReportExcluded(_excluded);
+            if (_excluded is { } excluded) ReportExcluded(excluded, isFirst);
             TrackUnopened(siblings, found, isUnopened: error != 0);
             result = new SurveyResult(named, found, error, _doubt);
             return result;
@@ -83,6 +83,14 @@ internal sealed class PathSurvey(
         if (folder.Failure is not null) return;
         path.Review(new(FileFate.Truncated, rest, HadUnread: true));
         file.Seen = null;
+    }
+
+    /// <summary>A file that existed before the rotation is probably another log. It is a likely generation only if the
+    /// log was rotated while Weir was down, because the time of that rotation is then a guess.</summary>
+    private void ReportExcluded(in FileEvidence file, bool isFirst)
+    {
+        var wasRotatedWhileDown = isFirst && !files.IsOpen(file.Current.Identity);
+        path.ReportExcluded(file.File.Path, wasRotatedWhileDown || file.Exclusion is { IsContemporary: false });
     }
 
     /// <summary>Remembers a file at the path that could not be opened, and reports a loss once it is rotated away.
@@ -143,7 +151,9 @@ internal sealed class PathSurvey(
             {
                 case FileVerdict.NeedsContent: return false;
                 case FileVerdict.Unseen: found.Add(opened!); break;
-                case FileVerdict.Excluded: _excluded = file.Path; break;
+                case FileVerdict.Excluded when _excluded?.Exclusion is not { IsContemporary: false }:
+                    _excluded = evidence;
+                    break;
                 case FileVerdict.Unreadable:
                     _doubt = FileFaults.RotatedUnreadable.Create().With("rotated", file.Path);
                     break;

@@ -1,4 +1,6 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
+using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -22,6 +24,25 @@ internal readonly record struct StartAt(long? Offset, long OldBefore = 0, bool I
     /// since.</summary>
     public long? RotatedOffset { get; init; }
 
-    public bool IsAtEndOf(in FileFacts file) =>
-        OldBefore > 0 && (file.Born != 0 ? file.Born < OldBefore : IsStarting || file.Modified < OldBefore);
+    /// <summary>The stored size of the path's file from when <c>ignore_older_than</c> left it out, or null.</summary>
+    public SourcePosition? Ignored { get; init; }
+
+    /// <summary>Whether a file is old, so that its history is skipped. A file that was restored or copied with its
+    /// times has a new creation time, but is as old as its last write.</summary>
+    public bool IsAtEndOf(in FileFacts file)
+    {
+        if (OldBefore <= 0) return false;
+        if (file.Modified < OldBefore || WasIgnored(file)) return true;
+        return file.Born == 0 ? IsStarting : file.Born < OldBefore;
+    }
+
+    public bool WasIgnored(in FileFacts file) => Ignored?.Context == IgnoredFile.Identify(file);
+
+    /// <summary>Returns how many bytes of an old file are history. If it has shrunk since it was ignored, it was
+    /// rewritten, and none are.</summary>
+    public long MeasureHistory(in FileFacts file)
+    {
+        if (!WasIgnored(file)) return file.Size;
+        return Ignored!.Offset <= file.Size ? Ignored.Offset : 0;
+    }
 }

@@ -56,7 +56,7 @@ internal sealed class StartPoint(
             // key describes its content.
         }
         else if (first.Offset is { } offset && Fits(file.File, offset)) cursor.Seek(offset);
-        else if (first.IsAtEndOf(facts)) SetAtEnd(file);
+        else if (first.IsAtEndOf(facts)) SetAtLineStart(file, first.MeasureHistory(facts));
         else if (matched.Review(facts) == CopyState.AlreadyRead) cursor.Seek(facts.Size);
         _first = default; // applies only to the first file at the path
         if (cursor.Offset > 0) file.BeginReading();
@@ -64,11 +64,7 @@ internal sealed class StartPoint(
     }
 
     /// <summary>Moves to the end of the file, or to the start of an incomplete last line.</summary>
-    public void SetAtEnd(Generation file)
-    {
-        var content = file.File.Content;
-        file.Cursor.Seek(path.Setting.Format.For(content).LastLineStart(content, content.Length(file.File.Facts.Size)));
-    }
+    public void SetAtEnd(Generation file) => SetAtLineStart(file, file.File.Facts.Size);
 
     /// <summary>Resumes in a file that lost its end, after the lines that are known to be read.</summary>
     /// <returns>False if the file did not just lose its end, or is a different file.</returns>
@@ -91,6 +87,12 @@ internal sealed class StartPoint(
     private static bool IsCreatedAfter(in FileFacts file, long savedAt) =>
         file.Born >= savedAt + TimeSpan.NanosecondsPerTick;
 
+    private void SetAtLineStart(Generation file, long size)
+    {
+        var content = file.File.Content;
+        file.Cursor.Seek(path.Setting.Format.For(content).LastLineStart(content, content.Length(size)));
+    }
+
     /// <summary>Applies an imported offset to the file that the path named when the offset was saved.</summary>
     /// <returns>False if that file is gone or compressed.</returns>
     private bool TryResumeRotated(List<Sibling> rotated, long offset, long savedAt)
@@ -110,7 +112,7 @@ internal sealed class StartPoint(
         if (former.Path is null || path.IsArchive || path.Setting.Targets.Contains(former.Path)) return false;
         if (excluded.Contains(former.Path) && !former.ExtendsName)
         {
-            path.ReportExcluded(former.Path);
+            path.ReportExcluded(former.Path, isLikely: false);
             return false;
         }
 

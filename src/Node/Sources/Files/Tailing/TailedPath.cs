@@ -95,14 +95,15 @@ internal sealed class TailedPath
         }
     }
 
-    /// <summary>A note about an excluded file that was recently left unread, or null. Thread-safe.</summary>
-    public Fault? ExclusionNote
+    /// <summary>A fault about an excluded file that was recently left unread, or null. Thread-safe.</summary>
+    public Fault? ExclusionFault
     {
         get
         {
             var withheld = _withheld;
             if (withheld is null || IsOver(Setting.Timings.DoubtHint, withheld.At)) return null;
-            return FileFaults.RotatedExcluded.Create(Name).With("rotated", withheld.Path);
+            var fault = FileFaults.RotatedExcluded.Create(Name).With("rotated", withheld.Path);
+            return fault with { Level = withheld.IsLikely ? FaultLevel.Warning : FaultLevel.Note };
         }
     }
 
@@ -250,11 +251,12 @@ internal sealed class TailedPath
     }
 
     /// <param name="file">The path of a file whose verdict is <see cref="FileVerdict.Excluded"/>.</param>
-    public void ReportExcluded(string file)
+    /// <param name="isLikely">Whether the file is probably a rotated file, and not another log.</param>
+    public void ReportExcluded(string file, bool isLikely)
     {
-        if (_withheld?.Path == file) return;
-        _withheld = new Withheld(file, Setting.Time.GetTimestamp());
-        Setting.Events.Log.Write(LogSeverity.Info, Setting.Component,
+        if (_withheld?.Path == file || (!isLikely && ExclusionFault?.Level == FaultLevel.Warning)) return;
+        _withheld = new Withheld(file, Setting.Time.GetTimestamp(), isLikely);
+        Setting.Events.Log.Write(isLikely ? LogSeverity.Warn : LogSeverity.Info, Setting.Component,
             "an excluded file may be a rotated file of a log; it is not read",
             new LogField("path", Name), new LogField("excluded", file));
     }
@@ -303,7 +305,7 @@ internal sealed class TailedPath
 
     private sealed record Skip(long Bytes, long At);
 
-    private sealed record Withheld(string Path, long At);
+    private sealed record Withheld(string Path, long At, bool IsLikely);
 }
 
 /// <summary>The position to which an operator wants to move a file's reader.</summary>
