@@ -107,7 +107,6 @@ nav:
       - reference/config-doctor.md
       - reference/pipeline-tests.md
       - reference/rollouts.md
-      - Older releases: reference/older-releases.md
       - Services, errors and alerts:
           - reference/services.md
           - reference/host-checks.md
