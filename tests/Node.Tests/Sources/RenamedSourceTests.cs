@@ -1,4 +1,5 @@
 using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Kubernetes;
 using Weir.Node.Tests.Wiring;
 using Weir.Support;
 using static Weir.Node.Tests.Sources.ReloadedSources;
@@ -175,6 +176,33 @@ public sealed class RenamedSourceTests : IAsyncLifetime
               host       = "{{engine.Host}}"
               targets    = [{__meta_docker_container_id = "web", job = "j"}]
               forward_to = [OUT]
+            }
+            """;
+    }
+
+    [Fact]
+    public async Task A_Kubernetes_source_inherits_the_positions_of_its_containers()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var graph = new ConfiguredGraph();
+        var start = new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
+        cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
+        cluster.Write("web", start, "1");
+        await graph.LoadAsync(Pods("old"));
+        await graph.Receiver.LinesAsync(1);
+
+        await graph.LoadAsync(Pods("next"));
+        cluster.Write("web", start.AddSeconds(1), "2");
+
+        Assert.Equal(["1", "2"], await graph.Receiver.LinesAsync(2));
+
+        string Pods(string label) => $$"""
+            loki.source.kubernetes "{{label}}" {
+              targets = [{
+                __pod_namespace__ = "shop", __pod_name__ = "p", __pod_container_name__ = "web", __pod_uid__ = "uid-p",
+              }]
+              forward_to = [OUT]
+              client { api_server = "{{cluster.Client.ApiServer}}" }
             }
             """;
     }

@@ -199,7 +199,8 @@ internal sealed class SourceChanges
         return source.Options switch
         {
             FileSourceOptions files => hasSameRoute || files.IsPromtailJob,
-            JournalSourceOptions or DockerSourceOptions => hasSameRoute && !_before.ContainsKey(source.Id),
+            JournalSourceOptions or DockerSourceOptions or PodLogOptions or PodLogsOptions or EventSourceOptions =>
+                hasSameRoute && !_before.ContainsKey(source.Id),
             _ => false,
         };
     }

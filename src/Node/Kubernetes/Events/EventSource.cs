@@ -23,6 +23,7 @@ internal sealed class EventSource(
 
     private readonly RunningArguments<EventSourceOptions> _arguments = new();
     private readonly LegacyAccess _legacy = new(host, positions);
+    private readonly RenamedSources _renamed = new(host, positions);
     private volatile IReadOnlyList<(string, TimestampBacklog)> _backlogs = [];
 
     /// <summary>Returns the storage of an Alloy that ran here before, for importing its positions.</summary>
@@ -34,8 +35,25 @@ internal sealed class EventSource(
     public override async Task RunAsync(CancellationToken cancel)
     {
         await _legacy.WaitAsync(() => Alloy().PositionsOf(Id, configured: ""), cancel);
+        Reloaded();
+        await _renamed.InheritAllAsync(cancel);
         await _arguments.RunAsync((options, either) => KubernetesLoop.RunAsync(
             Host, () => open(options.Client), api => WatchAsync(api, options.Namespaces, either), either), cancel);
+    }
+
+    /// <inheritdoc/>
+    public override void Reloaded()
+    {
+        // A position is a resource version, which means nothing in another cluster.
+        var client = _arguments.Current!.Client;
+        _renamed.NoteLoaded($"{client.ApiServer} {client.KubeconfigFile}");
+    }
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        _renamed.Dispose();
+        return base.DisposeAsync();
     }
 
     /// <inheritdoc/>

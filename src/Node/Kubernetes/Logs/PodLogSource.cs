@@ -16,6 +16,7 @@ internal sealed class PodLogSource(
 {
     private readonly PodMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<Arguments> _arguments = new();
+    private readonly RenamedSources _renamed = new(host, positions);
     private readonly Lock _reporting = new();
     private volatile PodTails? _tails;
 
@@ -25,9 +26,23 @@ internal sealed class PodLogSource(
     public SourceProgress ReadProgress() => _tails?.ReadProgress() ?? SourceProgress.None;
 
     /// <inheritdoc/>
-    public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((arguments, either) =>
-        KubernetesLoop.RunAsync(
+    public override async Task RunAsync(CancellationToken cancel)
+    {
+        Reloaded();
+        await _renamed.InheritAllAsync(cancel);
+        await _arguments.RunAsync((arguments, either) => KubernetesLoop.RunAsync(
             Host, () => open(arguments.Options.Client), api => ReadAsync(api, either), either), cancel);
+    }
+
+    /// <inheritdoc/>
+    public override void Reloaded() => _renamed.NoteLoaded();
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        _renamed.Dispose();
+        return base.DisposeAsync();
+    }
 
     private Task ReadAsync(KubernetesApi api, CancellationToken cancel)
     {

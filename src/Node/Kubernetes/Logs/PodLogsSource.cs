@@ -20,6 +20,7 @@ internal sealed class PodLogsSource(
 
     private readonly PodMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<PodLogsOptions> _arguments = new();
+    private readonly RenamedSources _renamed = new(host, positions);
     private volatile IReadOnlyDictionary<string, PodTarget> _targets = None;
     private volatile PodTails? _tails;
 
@@ -29,9 +30,23 @@ internal sealed class PodLogsSource(
     public SourceProgress ReadProgress() => _tails?.ReadProgress() ?? SourceProgress.None;
 
     /// <inheritdoc/>
-    public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((options, either) =>
-        KubernetesLoop.RunAsync(
+    public override async Task RunAsync(CancellationToken cancel)
+    {
+        Reloaded();
+        await _renamed.InheritAllAsync(cancel);
+        await _arguments.RunAsync((options, either) => KubernetesLoop.RunAsync(
             Host, () => open(options.Client), api => FollowAsync(api, options, either), either), cancel);
+    }
+
+    /// <inheritdoc/>
+    public override void Reloaded() => _renamed.NoteLoaded();
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        _renamed.Dispose();
+        return base.DisposeAsync();
+    }
 
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(PodLogsOptions options, CancellationToken cancel)
