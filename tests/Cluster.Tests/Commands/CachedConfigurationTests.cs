@@ -30,7 +30,7 @@ public sealed class CachedConfigurationTests : SinkTrial
         await RunUntilArrivalAsync(mode, "second");
 
         server.Close();
-        await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(serving); // it ends with an exception
         await RunUntilArrivalAsync(mode, "third");
 
         Assert.Equal(["first old", "second new", "third new"], Sink.Arrivals.Select(arrival =>
