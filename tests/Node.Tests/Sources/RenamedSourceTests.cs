@@ -165,7 +165,7 @@ public sealed class RenamedSourceTests : IAsyncLifetime
         engine.AnswerLog("web", SourceTrial.Sends(staysOpen: true, LogText.Out(1, "1")));
         engine.AnswerLog("web", SourceTrial.Sends(staysOpen: true, LogText.Out(1, "1"), LogText.Out(2, "2")));
         await graph.LoadAsync(Docker("old"));
-        await graph.Receiver.LinesAsync(1);
+        await graph.PositionAsync("loki.source.docker.old", "web");
 
         await graph.LoadAsync(Docker("next"));
 
@@ -189,7 +189,7 @@ public sealed class RenamedSourceTests : IAsyncLifetime
         cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
         cluster.Write("web", start, "1");
         await graph.LoadAsync(Pods("old"));
-        await graph.Receiver.LinesAsync(1);
+        await graph.PositionAsync("loki.source.kubernetes.old", "uid-p/web");
 
         await graph.LoadAsync(Pods("next"));
         cluster.Write("web", start.AddSeconds(1), "2");

@@ -95,6 +95,10 @@ internal sealed class ConfiguredGraph : IAsyncDisposable
     public Task HealthAsync(string id, string part) =>
         UntilAsync($"{id} says \"{part}\"", () => this[id].Health.Message.Contains(part, StringComparison.Ordinal));
 
+    public Task PositionAsync(string component, string key) =>
+        UntilAsync($"a position of {component}", () => _delivery.Positions.List(component).Any(
+            position => position.Source.Key == key && position.Offset > 0));
+
     /// <summary>Waits for metrics, given as <c>name=sum</c>.</summary>
     public async Task MetricsAsync(params string[] sums)
     {
