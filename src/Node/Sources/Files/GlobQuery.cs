@@ -8,8 +8,8 @@ namespace Weir.Node.Sources.Files;
 /// <summary>The glob of a target and its exclusion, without the labels.</summary>
 internal sealed record GlobQuery(string Path, string Exclude)
 {
-    /// <summary>Whether a text that names an existing file means only that file, as in Promtail. In Alloy, it is always
-    /// a glob.</summary>
+    /// <summary>Whether a text that names an existing file means only that file, as in Promtail, unless it has a star.
+    /// In Alloy, it is always a glob.</summary>
     public bool PrefersLiterals { get; init; }
 
     public static GlobQuery Of(IReadOnlyDictionary<string, string> pattern) => new(
@@ -77,7 +77,8 @@ internal sealed record GlobQuery(string Path, string Exclude)
 
     private GlobPattern? FindLiteral(string text, LogFileSystem fileSystem)
     {
-        if (!PrefersLiterals || text.Length == 0) return null;
+        // `touch *.log` in a folder without logs creates a file with the glob's name, which must not hide the others.
+        if (!PrefersLiterals || text.Length == 0 || text.Contains('*', StringComparison.Ordinal)) return null;
         var exists = fileSystem.TryStat(AbsolutePath.Of(text), out var facts, out _);
         return exists && facts.Kind != FileKind.Directory ? GlobPattern.CreateLiteral(text) : null;
     }

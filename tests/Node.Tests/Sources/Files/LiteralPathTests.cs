@@ -35,4 +35,22 @@ public sealed class LiteralPathTests
         Assert.Equal(expected, string.Join(' ', files.States.Select(state => Path.GetFileName(state.Path))));
         Assert.Equal(expected, string.Join(' ', files.Receiver.Texts.Order(StringComparer.Ordinal)));
     }
+
+    [Fact]
+    public async Task A_stray_file_with_the_name_of_a_star_pattern_neither_hides_nor_exposes_others()
+    {
+        await using var files = new FileSourceFixture();
+        files.Options = files.Options with
+        {
+            FileMatch = new FileMatchOptions { Enabled = true },
+            LegacyPositionsFile = files.PathOf("positions.yaml"),
+        };
+        foreach (var name in (string[])["*.log", "a.log", "b*.log", "b1.log"]) files.Write(name, $"{name}\n");
+
+        await files.StartAsync(
+            [FileSourceFixture.Target(files.PathOf("*.log"), ("__path_exclude__", files.PathOf("b*.log")))]);
+        await files.Receiver.UntilCountAsync(2);
+
+        Assert.Equal(["*.log", "a.log"], files.States.Select(state => Path.GetFileName(state.Path)));
+    }
 }
