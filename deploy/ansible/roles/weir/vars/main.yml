@@ -2,8 +2,9 @@
 # Check mode installs nothing, so a fresh host has no package and no units to examine.
 weir_is_installed: "{{ not ansible_check_mode or '/usr/bin/weir' in weir_found.stdout_lines }}"
 weir_template: "{{ lookup('ansible.builtin.first_found', [weir_configs ~ '/' ~ inventory_hostname ~ '.alloy.j2', weir_configs ~ '/' ~ ('writers' if inventory_hostname in weir_writer_list else 'default') ~ '.alloy.j2', weir_configs ~ '/default.alloy.j2']) }}"
-# Identifies configs/default.alloy.j2 as it is shipped, and copies of that of 0.10.0: the SHA-256 of the file.
+# Identifies configs/default.alloy.j2 as it is shipped, and copies of its earlier forms: the SHA-256 of the file.
 weir_example_checksums:
+  - 7197463c553835df4dadb98a96fdbc1f89a24bf5dc6b9c5a4bb0becff0746318
   - a60f84641ba62f3781b798f7ba1f1d9d772e4cd88f90381ce28545057680c755
   - f8769f6a68ea9d1df39c53f05bd2480e4b16144f0699c3cae5f7974e43cbb647
 # After a takeover, Weir runs the configuration of Promtail or Alloy: first in their unit, and then in its own.
