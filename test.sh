@@ -104,7 +104,7 @@ list_projects() {
   if needs Protocol || wants protocol; then echo tests/Protocol.Tests; fi
   if needs Routing || wants routing slow-routing; then echo tests/Routing.Tests; fi
   if needs Node || wants node slow-node; then echo tests/Node.Tests; fi
-  if needs Cluster || wants broker servers exporters writers; then echo tests/Cluster.Tests; fi
+  if needs EndToEnd || wants broker servers exporters writers; then echo tests/EndToEnd.Tests; fi
   if needs throughput || wants servers; then echo bench/Throughput; fi
   if wants helm packages; then echo src/Node; fi
 }
@@ -220,11 +220,11 @@ needed=""
 if [ -n "$name" ]; then
   needed=$(find tests/*.Tests \( -name bin -o -name obj \) -prune -o -name '*.cs' -exec awk -v name="$name" -f tests/select.awk {} +)
   projects=()
-  for project in Protocol Routing Node Cluster; do
+  for project in Protocol Routing Node EndToEnd; do
     if needs "$project"; then projects+=("$project"); fi
   done
   [ "${#projects[@]}" -gt 0 ] || { note failed "$name" "no test name contains this text"; finish; }
-  needs Node || needs Cluster || programs=fast
+  needs Node || needs EndToEnd || programs=fast
 fi
 
 # The build needs nothing that is installed, so both run at once. In the layer, this script starts again after them.

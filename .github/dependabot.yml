@@ -14,8 +14,8 @@ updates:
   - package-ecosystem: npm
     directories:
       - /tests/lint
-      - /tests/Cluster.Tests/Faro/WebSdk
-      - /tests/Cluster.Tests/Otlp/JavaScript
+      - /tests/EndToEnd.Tests/Faro/WebSdk
+      - /tests/EndToEnd.Tests/Otlp/JavaScript
     schedule:
       interval: monthly
     groups:

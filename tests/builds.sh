@@ -26,7 +26,7 @@ unpack_builds() {
 # Simulations get to states that nothing else reaches.
 build_with_asserts() { dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q; }
 
-last_release=$(cat tests/Cluster.Tests/Releases/last/commit)
+last_release=$(cat tests/EndToEnd.Tests/Releases/last/commit)
 
 # Builds the last release from the history of this clone, once. A shallow clone has none.
 # The tests start it dozens of times, so it is precompiled like the writers.

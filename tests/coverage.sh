@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Prints the line and branch coverage of each folder of src. ./test.sh coverage calls it. It is no gate, and not in CI.
 #   tests/coverage.sh [NAME…]   only the tests whose full name contains a NAME, such as Routing.Tests.Delivery
-# It runs the tests of the fast part. Simulations reach a line by chance, and the nodes of Cluster.Tests are other processes.
+# It runs the tests of the fast part. Simulations reach a line by chance, and the nodes of EndToEnd.Tests are other processes.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 

@@ -28,7 +28,7 @@ jobs:
       - run: deploy/package/build.sh --output /tmp/packages
       - name: Build the packages of the last release
         run: |
-          git worktree add --detach /tmp/former "$(cat tests/Cluster.Tests/Releases/last/commit)"
+          git worktree add --detach /tmp/former "$(cat tests/EndToEnd.Tests/Releases/last/commit)"
           /tmp/former/deploy/package/build.sh --output /tmp/former-packages
       - run: FORMER=$(echo /tmp/former-packages/weir_*.deb) deploy/package/test.sh /tmp/packages/weir_*.deb
   chart-not-tested:

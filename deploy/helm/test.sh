@@ -27,7 +27,7 @@ install_tools
 build_last_release() {
   local root=$tests/../../..
   mkdir "$work/release"
-  git -C "$root" archive "$(cat "$root/tests/Cluster.Tests/Releases/last/commit")" | tar -C "$work/release" -x
+  git -C "$root" archive "$(cat "$root/tests/EndToEnd.Tests/Releases/last/commit")" | tar -C "$work/release" -x
   dotnet publish "$work/release/src/Node" -c Release -v q --disable-build-servers -p:RunAnalyzers=false -o "$work/old"
   export WEIR_OLD=$work/old/weir
 }

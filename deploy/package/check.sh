@@ -20,7 +20,7 @@ WEIR_BUILD=$(dirname "$WEIR_BINARY") WEIR_WRITER_BUILD=$(dirname "$writer") \
 trials="fleet sandbox settings service server notify finish remedies"
 
 # The last release's own script packs its own units, maintainer scripts and configuration.
-commit=$(cat tests/Cluster.Tests/Releases/last/commit)
+commit=$(cat tests/EndToEnd.Tests/Releases/last/commit)
 if [ -n "${WEIR_OLD:-}" ] && git cat-file -e "$commit" 2> /dev/null; then
   mkdir "$work/former"
   git archive "$commit" deploy docs/reference CHANGELOG.md Directory.Build.props | tar -C "$work/former" -x

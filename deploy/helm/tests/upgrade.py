@@ -45,7 +45,7 @@ def roll_back():
 
 
 def install_the_last_release():
-    commit = (ROOT / 'tests/Cluster.Tests/Releases/last/commit').read_text().strip()
+    commit = (ROOT / 'tests/EndToEnd.Tests/Releases/last/commit').read_text().strip()
     run(f'git -C {ROOT} archive {commit} {RELEASED_CHART} | tar -x')
     tag_image('released-weir:test', 'weir:released', 'weir-writer:released')
     start_workload()

@@ -11,7 +11,7 @@ import { startServer } from './server.mjs';
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const {
   WEIR = `${root}src/Node/bin/Release/net10.0/weir`,
-  PLAYWRIGHT = `${root}tests/Cluster.Tests/bin/Release/net10.0/.playwright/package`,
+  PLAYWRIGHT = `${root}tests/EndToEnd.Tests/bin/Release/net10.0/.playwright/package`,
   PORT = '12380',
 } = process.env;
 const { chromium } = createRequire(import.meta.url)(PLAYWRIGHT);

@@ -12,7 +12,7 @@ internal sealed partial record TestFile(string Name, IReadOnlyList<string> Membe
     public static IEnumerable<TestFile> FindAll()
     {
         var support = RigsOf(Read("Support"));
-        foreach (var project in new[] { "Routing.Tests", "Node.Tests", "Cluster.Tests" })
+        foreach (var project in new[] { "Routing.Tests", "Node.Tests", "EndToEnd.Tests" })
         {
             var files = Read(project);
             var rigs = RigsOf(files).Concat(support).ToLookup(rig => rig.Type, rig => rig.Source);

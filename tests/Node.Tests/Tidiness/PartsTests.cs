@@ -35,8 +35,8 @@ public sealed partial class PartsTests
     }
 
     [Theory]
-    [InlineData("Cluster.Tests", "Weir.Cluster.Tests.NewArea.NewTests", "", "servers")]
-    [InlineData("Cluster.Tests", "Weir.Cluster.Tests.Writers.NewTests", "", "writers")]
+    [InlineData("EndToEnd.Tests", "Weir.EndToEnd.Tests.NewArea.NewTests", "", "servers")]
+    [InlineData("EndToEnd.Tests", "Weir.EndToEnd.Tests.Writers.NewTests", "", "writers")]
     [InlineData("Routing.Tests", "Weir.Routing.Tests.NewTests", "", "routing")]
     [InlineData("Routing.Tests", "Weir.Routing.Tests.NewTests", "Simulation", "simulations")]
     [InlineData("Routing.Tests", "Weir.Routing.Tests.NewTests", "Slow", "slow-routing")]
@@ -56,8 +56,8 @@ public sealed partial class PartsTests
     [Theory]
     [InlineData("tidiness.partstests.the_workflow", "Node")]
     [InlineData("Protocol.Tests.", "Protocol")]
-    [InlineData("Writers.MixedProblemsTests", "Cluster last-release")]
-    [InlineData("Docker.Engines.Podman", "Cluster last-release")] // it inherits its tests
+    [InlineData("Writers.MixedProblemsTests", "EndToEnd last-release")]
+    [InlineData("Docker.Engines.Podman", "EndToEnd last-release")] // it inherits its tests
     [InlineData("Node.Tests.Writers.MixedProblemsTests", "")]
     public async Task A_name_selects_only_the_builds_that_its_tests_need(string name, string builds)
     {

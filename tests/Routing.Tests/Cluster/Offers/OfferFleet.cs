@@ -2,7 +2,7 @@ using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Tests.Cluster.Fleet;
+using Weir.Routing.Tests.RabbitMq.Simulation;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 

@@ -1,4 +1,4 @@
-using Weir.Routing.Tests.Cluster.Fleet;
+using Weir.Routing.Tests.RabbitMq.Simulation;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 

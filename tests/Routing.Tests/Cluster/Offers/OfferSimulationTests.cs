@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Weir.Routing.Tests.Cluster.Fleet;
+using Weir.Routing.Tests.RabbitMq.Simulation;
 using Xunit.Abstractions;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
