@@ -54,9 +54,9 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Expressions.Entries;
-using Weir.Routing.Fleet;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node;
 

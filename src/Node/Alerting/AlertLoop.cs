@@ -14,8 +14,8 @@ using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Expressions.Filters;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Alerting;

@@ -5,9 +5,9 @@ using Weir.Node.Alerting.State;
 using Weir.Node.HostChecks;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Loading;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Compatibility;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Alerting;

@@ -5,7 +5,7 @@ using Weir.Node.HostChecks;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Alerting;

@@ -6,10 +6,10 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Fleet;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Cluster;
 

@@ -1,5 +1,5 @@
 using Weir.Routing.Delivery;
-using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Delivery.Pushing;
 
 namespace Weir.Node.Cluster;
 

@@ -1,7 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Docker;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,6 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

@@ -3,7 +3,7 @@ using System.Text;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Pushing.Answers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

@@ -4,7 +4,7 @@ using System.Threading.Channels;
 using Weir.Node.ContainerLogs;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 using Message = Docker.DotNet.Models.Message;
 

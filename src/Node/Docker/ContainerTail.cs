@@ -5,8 +5,8 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Docker;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Ledger;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Threading.Channels;
 using Docker.DotNet.Models;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Discovery;

@@ -7,7 +7,7 @@ using Docker.DotNet.Models;
 using Weir.Node.ContainerLogs;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Version = System.Version;
 
 namespace Weir.Node.Docker;

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Sockets;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Docker.DotNet.Models;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Docker;
 

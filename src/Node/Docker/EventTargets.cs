@@ -1,6 +1,6 @@
 using System.Text;
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Docker;
 

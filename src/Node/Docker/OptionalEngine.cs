@@ -1,7 +1,7 @@
 using Weir.Node.ContainerLogs;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

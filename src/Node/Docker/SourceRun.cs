@@ -2,8 +2,8 @@ using System.Threading.Channels;
 using Weir.Node.ContainerLogs;
 using Weir.Node.Sources;
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;

@@ -2,8 +2,8 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Features;
 

@@ -4,8 +4,8 @@ using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Filters;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 

@@ -8,11 +8,11 @@ using Weir.Node.Wiring;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Fleet;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Hosting;
 

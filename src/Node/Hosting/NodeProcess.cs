@@ -26,7 +26,7 @@ using Weir.Node.Store;
 using Weir.Node.Wiring;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

@@ -2,8 +2,8 @@ using System.Net;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Events;
 using Weir.Node.Platform.Http.Clients;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.RabbitMq;
 

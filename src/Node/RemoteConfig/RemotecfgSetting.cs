@@ -4,10 +4,10 @@ using Weir.Node.Platform.Logging;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Loading;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig;
 

@@ -2,7 +2,7 @@ using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Services;

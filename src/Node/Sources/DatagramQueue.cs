@@ -1,5 +1,5 @@
 using Weir.Node.Platform.Sockets;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;

@@ -2,8 +2,8 @@ using Weir.Node.Platform.Linux;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Filters;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Store;

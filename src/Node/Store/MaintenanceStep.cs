@@ -1,6 +1,6 @@
 using Weir.Node.Spool;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Store;
 

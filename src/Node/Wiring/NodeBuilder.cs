@@ -14,7 +14,7 @@ using Weir.Node.Store;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

@@ -3,7 +3,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Tailing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Tailing;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 

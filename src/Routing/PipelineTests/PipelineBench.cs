@@ -4,7 +4,7 @@ using Weir.Protocol.Loki;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Configuration.Values;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;

@@ -1,6 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
@@ -20,6 +20,6 @@ public sealed record ClusterRoute(IBroker Broker, ShardNames Names, string Node,
 
     internal override string Placeholder => LaneKey.Broker;
 
-    internal override LaneRunner CreateForwarder(ILaneQueue lane, WriterContext context, Random random) =>
+    internal override LaneRunner CreateForwarder(ILaneQueue lane, PushingContext context, Random random) =>
         new LaneForwarder(lane, this, context, random);
 }

@@ -1,7 +1,7 @@
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;

@@ -2,11 +2,11 @@ using System.Text;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Bodies;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -23,7 +23,7 @@ internal sealed class LaneForwarder : LaneRunner
 
     private readonly ILaneQueue _lane;
     private readonly ClusterRoute _route;
-    private readonly WriterContext _context;
+    private readonly PushingContext _context;
     private readonly Random _random;
     private readonly ForwarderMetrics _metrics;
     private readonly int _shard;
@@ -31,7 +31,7 @@ internal sealed class LaneForwarder : LaneRunner
     private bool _isDeclared;
     private long _handedOver; // the id of the last fragment that the broker has confirmed
 
-    public LaneForwarder(ILaneQueue lane, ClusterRoute route, WriterContext context, Random random)
+    public LaneForwarder(ILaneQueue lane, ClusterRoute route, PushingContext context, Random random)
         : base("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
     {
         _lane = lane;

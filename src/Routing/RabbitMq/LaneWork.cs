@@ -1,6 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.RabbitMq;
 
@@ -10,7 +10,7 @@ internal sealed class LaneWork(
     : IAsyncDisposable
 {
     private readonly Lock _starting = new();
-    private LaneWriter _writer = LaneWriter.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
+    private LanePusher _writer = LanePusher.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
     private CancellationTokenSource? _stop;
     private Task _run = Task.CompletedTask;
     private bool _isEnded;
@@ -78,7 +78,7 @@ internal sealed class LaneWork(
         await Task.Yield(); // continue asynchronously, because the caller holds a lock
         if (_writer.UntilNextAttempt is var wait && wait > TimeSpan.Zero)
             await Task.Delay(wait, context.Time, cancel);
-        var writer = LaneWriter.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
+        var writer = LanePusher.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
         Volatile.Write(ref _writer, writer);
         await writer.RunAsync(supervisor, cancel);
     }

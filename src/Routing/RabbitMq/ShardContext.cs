@@ -1,6 +1,6 @@
 using Weir.Routing.Delivery.Builders;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -10,7 +10,7 @@ namespace Weir.Routing.RabbitMq;
 /// <param name="Node">Id of this node.</param>
 internal sealed record ShardContext(
     IBroker Broker, ShardNames Names, string Node, NodeEvents Events, TimeProvider Time, Random Random)
-    : WriterContext(new Supervisor("shards", "shards", Events, Time), Events, Time)
+    : PushingContext(new Supervisor("shards", "shards", Events, Time), Events, Time)
 {
     // A dead letter's number is the time in milliseconds, shifted left by this many bits. That orders letters by age,
     // and allows 4,096 per millisecond.

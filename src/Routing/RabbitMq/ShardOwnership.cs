@@ -3,7 +3,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Playwright;
 using Weir.EndToEnd.Tests.Support;
 using Weir.Node.RemoteConfig;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 using Weir.Support;
 using Xunit.Abstractions;
 using static Microsoft.Playwright.Assertions;

@@ -7,7 +7,7 @@ using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;
-using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Pushing.Answers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 

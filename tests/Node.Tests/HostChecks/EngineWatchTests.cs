@@ -3,7 +3,7 @@ using Weir.Node.Tests.Docker;
 using Weir.Node.Tests.Metrics.Exporters.Unix;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Support;
 
 namespace Weir.Node.Tests.HostChecks;

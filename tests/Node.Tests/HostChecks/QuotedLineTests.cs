@@ -6,7 +6,7 @@ using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Fragments;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Tests.HostChecks;

@@ -1,7 +1,7 @@
 using Weir.Node.ContainerLogs;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Logs;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 

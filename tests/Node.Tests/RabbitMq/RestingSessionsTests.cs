@@ -1,5 +1,5 @@
 using Weir.Node.RabbitMq;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Support;
 
 namespace Weir.Node.Tests.RabbitMq;

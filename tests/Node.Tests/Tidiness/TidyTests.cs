@@ -95,7 +95,7 @@ public sealed partial class TidyTests
     {
         string[] allowed =
         [
-            "src/Routing/Foundation/Actors/Supervision.cs", "src/Node/Platform/Actors/LoopActor.cs",
+            "src/Routing/Foundation/Loops/Supervision.cs", "src/Node/Platform/Actors/LoopActor.cs",
             "src/Node/Platform/Actors/TimerScheduler.cs", "src/Node/Program.cs",
         ];
 

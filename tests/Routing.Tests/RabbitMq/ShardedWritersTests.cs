@@ -1,7 +1,7 @@
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Tests.RabbitMq;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Alerting.Notifying;
 

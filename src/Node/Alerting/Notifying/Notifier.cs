@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Alerting.State;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 

@@ -8,7 +8,7 @@ using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.Settings;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Checking.Planning;
 

@@ -7,7 +7,7 @@ using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Checking.Planning;
 

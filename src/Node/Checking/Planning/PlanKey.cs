@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Weir.Node.Platform.Linux;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Checking.Planning;
 

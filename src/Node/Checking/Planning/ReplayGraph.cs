@@ -10,7 +10,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Sampling;
 using Weir.Routing.Pipeline.Bridges;

@@ -6,7 +6,7 @@ using Weir.Node.Sources;
 using Weir.Node.Spool;
 using Weir.Node.Wiring;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 

@@ -9,8 +9,8 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Configuration.Formatting;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Cluster.Writers;
 

@@ -4,8 +4,8 @@ using Weir.Node.Cluster.Hosts;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;

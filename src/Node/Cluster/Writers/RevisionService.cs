@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Cluster.Writers;
 

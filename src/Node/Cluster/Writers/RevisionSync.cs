@@ -2,8 +2,8 @@ using Grpc.Core;
 using Weir.Node.Cluster.Hosts;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Fleet;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Cluster.Writers;
 

@@ -2,10 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Fleet;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Cluster.Writers;
 

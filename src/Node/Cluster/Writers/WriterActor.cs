@@ -3,7 +3,7 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Writers;

@@ -3,9 +3,9 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.Cluster.Writers;
 

@@ -4,7 +4,7 @@ using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 

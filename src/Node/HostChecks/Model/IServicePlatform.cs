@@ -1,6 +1,6 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.HostChecks.Model;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.HostChecks.Units;
 

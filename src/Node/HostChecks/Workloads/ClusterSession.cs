@@ -3,7 +3,7 @@ using System.Text.Json;
 using Weir.Node.HostChecks.Model;
 using Weir.Node.HostChecks.Workloads.Facts;
 using Weir.Node.Kubernetes.Api;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.HostChecks.Workloads;
 

@@ -5,8 +5,8 @@ using System.Text.Json.Nodes;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Kubernetes.Api;
 

@@ -2,7 +2,7 @@ using Weir.Node.Kubernetes.Api;
 using Weir.Node.Sources;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
 

@@ -1,7 +1,7 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Routing.Expressions.Patterns;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Kubernetes.Attributes;
 

@@ -3,8 +3,8 @@ using Weir.Node.Kubernetes.Api;
 using Weir.Node.Sources;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

@@ -1,8 +1,8 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Targets;
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;

@@ -1,7 +1,7 @@
 using Weir.Node.ContainerLogs;
 using Weir.Node.Sources;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;

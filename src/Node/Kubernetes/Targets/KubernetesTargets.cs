@@ -3,7 +3,7 @@ using Weir.Node.Kubernetes.Api;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources;
 using Weir.Node.Sources.Files.Reading;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

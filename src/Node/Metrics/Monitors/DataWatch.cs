@@ -3,8 +3,8 @@ using System.Text;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Data;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Metrics.Monitors;
 

@@ -3,8 +3,8 @@ using Weir.Node.Metrics.Scraping;
 using Weir.Node.Sources;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Time;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;

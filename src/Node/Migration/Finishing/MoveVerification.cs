@@ -1,5 +1,5 @@
 using Weir.Node.Platform.LocalService;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Migration.Finishing;
 

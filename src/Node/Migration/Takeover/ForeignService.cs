@@ -1,8 +1,8 @@
 using System.Net;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Migration.Takeover;
 

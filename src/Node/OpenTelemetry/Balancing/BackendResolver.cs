@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using Weir.Node.Kubernetes.Api;
 using Weir.Routing.Expressions.Time;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.OpenTelemetry.Balancing;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Compression;
 using Weir.Node.Destinations;
 using Weir.Protocol.Otlp;
-using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Delivery.Pushing;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.OpenTelemetry.Exporting;

@@ -4,7 +4,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Pushing.Sending;
 
 namespace Weir.Node.Operations.Nodes;
 

@@ -8,8 +8,8 @@ using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,5 +1,5 @@
 using Weir.Node.Platform.Http.Server;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Operations.Status;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Weir.Node.Terminal;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Operations.Status;
 

@@ -1,6 +1,6 @@
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Operations.Status;
 

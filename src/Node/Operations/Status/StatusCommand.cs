@@ -5,7 +5,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Status;

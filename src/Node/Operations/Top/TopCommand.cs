@@ -2,7 +2,7 @@ using System.CommandLine;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Operations.Top;
 

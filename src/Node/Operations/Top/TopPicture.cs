@@ -1,6 +1,6 @@
 using Weir.Node.Operations.Requests;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Operations.Top;
 

@@ -1,6 +1,6 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Platform.LocalService;

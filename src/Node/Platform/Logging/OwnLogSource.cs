@@ -2,7 +2,7 @@ using System.Text;
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

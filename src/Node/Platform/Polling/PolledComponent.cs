@@ -1,6 +1,6 @@
 using Weir.Node.Platform.Linux;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Polling;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Weir.Node.Platform.Linux;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Platform.Sockets;
 

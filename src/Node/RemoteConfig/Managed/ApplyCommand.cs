@@ -2,8 +2,8 @@ using System.CommandLine;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Text;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Managed;
 

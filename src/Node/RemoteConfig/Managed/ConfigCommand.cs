@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Rollouts;
 using static Weir.Node.Operations.Requests.AdminCommands;
 
 namespace Weir.Node.RemoteConfig.Managed;

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Managed;
 

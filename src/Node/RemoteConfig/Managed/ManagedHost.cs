@@ -2,10 +2,10 @@ using Weir.Node.Platform;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Fleet;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Managed;
 

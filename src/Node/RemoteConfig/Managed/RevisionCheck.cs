@@ -3,7 +3,7 @@ using Weir.Node.Configuration;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Managed;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Weir.Node.Platform.Linux;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Managed;
 

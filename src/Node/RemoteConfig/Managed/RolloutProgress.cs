@@ -1,8 +1,8 @@
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Managed;
 

@@ -8,7 +8,7 @@ using Weir.Node.RemoteConfig.Managed;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Configuration.Formatting;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Planning;
 

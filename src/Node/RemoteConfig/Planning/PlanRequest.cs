@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig.Managed;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Planning;
 

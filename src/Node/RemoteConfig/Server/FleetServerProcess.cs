@@ -5,8 +5,8 @@ using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Spool;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Server;
 

@@ -1,5 +1,5 @@
 using Weir.Protocol.Collectors;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Server;
 

@@ -2,8 +2,8 @@ using Weir.Node.Configuration;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Platform.Polling;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Server;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Protocol.Collectors;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Server;
 

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
-using Weir.Routing.Fleet;
+using Weir.Routing.Rollouts;
 
 namespace Weir.Node.RemoteConfig.Server;
 

@@ -1,6 +1,6 @@
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Sources.Journal;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Sockets;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

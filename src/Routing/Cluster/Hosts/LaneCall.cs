@@ -1,6 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Cluster.Hosts;
 

@@ -3,7 +3,7 @@ using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;

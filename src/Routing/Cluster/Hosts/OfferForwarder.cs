@@ -4,12 +4,12 @@ using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Answers;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Composing;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
@@ -47,7 +47,7 @@ internal sealed class OfferForwarder : LaneRunner
     private int _attempts; // consecutive attempts that finished no fragment
 
     /// <param name="offeredAs">The lane under the names that the writers know.</param>
-    public OfferForwarder(ILaneQueue lane, LaneKey offeredAs, WritersRoute route, WriterContext context, Random random)
+    public OfferForwarder(ILaneQueue lane, LaneKey offeredAs, WritersRoute route, PushingContext context, Random random)
         : base("forwarder", lane, endpoint: null, OfferLimits.LineBytesMax, context)
     {
         _lane = lane;

@@ -1,9 +1,9 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Pushing.Answers;
+using Weir.Routing.Delivery.Pushing.Bodies;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -11,7 +11,7 @@ namespace Weir.Routing.Cluster.Hosts;
 
 /// <summary>Records the outcome of offered fragments in the spool, including dead letters, and in the metrics and the
 /// log.</summary>
-internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
+internal sealed class OutcomeBook(ILaneQueue lane, PushingContext context)
 {
     private readonly Metric _entries = context.Events.Metrics.Counter(
         "weir_fleet_finished_entries_total", "Entries of this node whose outcome a writer has reported.",

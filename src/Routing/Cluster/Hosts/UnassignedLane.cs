@@ -1,6 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Hosts;
@@ -9,7 +9,7 @@ namespace Weir.Routing.Cluster.Hosts;
 /// and is stopped when the endpoints are known.</summary>
 /// <param name="linkTrouble">Returns the fault that keeps this node from learning the writers' endpoints, such as a
 /// broken link, or null if there is no such fault.</param>
-internal sealed class UnassignedLane(ILaneQueue lane, Func<Fault?> linkTrouble, WriterContext context)
+internal sealed class UnassignedLane(ILaneQueue lane, Func<Fault?> linkTrouble, PushingContext context)
     : LaneRunner("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
 {
     /// <summary>The delay before the wait is reported. The first contact with a writer normally takes less.</summary>

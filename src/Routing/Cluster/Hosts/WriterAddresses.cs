@@ -1,6 +1,6 @@
 using Weir.Routing.Cluster.Calls;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Cluster.Hosts;
 

@@ -3,10 +3,10 @@ using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;
@@ -100,7 +100,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
 
     internal override bool Forwards(LaneKey lane) => lane.IsUnassigned || Find(lane) is not null;
 
-    internal override LaneRunner CreateForwarder(ILaneQueue lane, WriterContext context, Random random) =>
+    internal override LaneRunner CreateForwarder(ILaneQueue lane, PushingContext context, Random random) =>
         Find(lane.Key) is { } endpoint
             ? new OfferForwarder(lane, GetOfferedKey(lane.Key, endpoint), this, context, random)
             : new UnassignedLane(lane, LinkTrouble, context);

@@ -1,5 +1,5 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Cluster.Membership;
 

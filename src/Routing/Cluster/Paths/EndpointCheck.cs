@@ -1,15 +1,15 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing.Answers;
+using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Paths;
 
 /// <summary>Tests each endpoint of this writer for each tenant of the fleet, for one check.</summary>
 /// <param name="states">The states of all nodes, with their lanes and the tenants that writers have configured.</param>
-internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterContext writer)
+internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, PushingContext writer)
 {
     private const int TestsAtOnce = 32;
 

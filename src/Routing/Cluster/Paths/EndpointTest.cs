@@ -1,8 +1,8 @@
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Pushing.Bodies;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
@@ -30,7 +30,7 @@ internal static class EndpointTest
 
     /// <param name="tenant">The tenant as in the lane's key, before the endpoint's default is applied.</param>
     public static async Task<PathResult> RunAsync(
-        EndpointSettings endpoint, string tenant, WriterContext writer, CancellationToken cancel)
+        EndpointSettings endpoint, string tenant, PushingContext writer, CancellationToken cancel)
     {
         var record = writer.GetPath(endpoint);
         using var late = new CancellationTokenSource(Within, writer.Time);
@@ -57,7 +57,7 @@ internal static class EndpointTest
 
     /// <summary>As <see cref="RunAsync"/>, but real pushes that keep timing out overrule the test.</summary>
     public static async Task<PathResult> CheckAsync(
-        EndpointSettings endpoint, string tenant, WriterContext writer, CancellationToken cancel)
+        EndpointSettings endpoint, string tenant, PushingContext writer, CancellationToken cancel)
     {
         var result = await RunAsync(endpoint, tenant, writer, cancel);
         var record = writer.GetPath(endpoint);

@@ -1,8 +1,8 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 

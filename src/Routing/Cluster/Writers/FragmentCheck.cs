@@ -1,7 +1,7 @@
 using System.Buffers;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Snappy;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Cluster.Writers;
 

@@ -1,7 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
-using Weir.Routing.Delivery.Writers.Pushes;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Pushes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;

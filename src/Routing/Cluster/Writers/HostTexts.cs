@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Backends.Prometheus;
+using Weir.Routing.Delivery.Pushing.Backends.Prometheus;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;

@@ -4,7 +4,7 @@ using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;

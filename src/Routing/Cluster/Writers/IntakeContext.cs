@@ -1,13 +1,13 @@
 using Weir.Routing.Cluster.Calls;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>What the slots of a writer share.</summary>
 internal sealed record IntakeContext(NodeEvents Events, TimeProvider Time, Random Random, RefusalEvents Refused)
-    : WriterContext(new Supervisor("writer", "writer", Events, Time), Events, Time)
+    : PushingContext(new Supervisor("writer", "writer", Events, Time), Events, Time)
 {
     public WriterBudget Budget { get; init; } = new(WriterLimits.BudgetBytes);
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;

@@ -4,13 +4,13 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Feeds one batch of offers at a time to the same <see cref="LaneWriter"/> that a standalone node uses. It
+/// <summary>Feeds one batch of offers at a time to the same <see cref="LanePusher"/> that a standalone node uses. It
 /// acts as that writer's queue, and checks the offers' leases before each request.</summary>
 /// <remarks>When a lease ends, the lane's writer is interrupted and begins again with the other offers.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Its token source has no timer, and a late caller may cancel it")]
@@ -25,7 +25,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     private readonly Slot _slot;
     private readonly IntakeContext _context;
     private readonly IPushGate _tenant;
-    private readonly LaneWriter _writer;
+    private readonly LanePusher _writer;
     private int _witnessTurn;
 
     // These fields are guarded by the slot's lock.
@@ -42,7 +42,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         _tenant = tenant;
         _context = context;
         Refusals = new LaneRefusals(slot.Lane, context.Time);
-        _writer = LaneWriter.Create(this, slot.Endpoint, context, this, new Random(context.Random.Next()));
+        _writer = LanePusher.Create(this, slot.Endpoint, context, this, new Random(context.Random.Next()));
     }
 
     public LaneKey Key => _slot.Lane;

@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 

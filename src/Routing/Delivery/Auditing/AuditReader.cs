@@ -1,7 +1,7 @@
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 

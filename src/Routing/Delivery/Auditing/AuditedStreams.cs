@@ -1,5 +1,5 @@
 using System.Text;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Delivery.Auditing;

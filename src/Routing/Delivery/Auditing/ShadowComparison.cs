@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;

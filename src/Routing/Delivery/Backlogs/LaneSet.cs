@@ -2,12 +2,12 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Delivery.Writers.SetAside;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Delivery.Pushing.SetAside;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
@@ -27,7 +27,7 @@ namespace Weir.Routing.Delivery.Backlogs;
 /// <param name="fleet">Null on a standalone node.</param>
 /// <param name="random">Seeds the runners.</param>
 internal sealed class LaneSet(
-    ISpool spool, Committer committer, WriterContext context, FragmentRoute? fleet, Random random)
+    ISpool spool, Committer committer, PushingContext context, FragmentRoute? fleet, Random random)
 {
     private static readonly EndpointRoute[] Placeholders =
     [
@@ -487,7 +487,7 @@ internal sealed class LaneSet(
             ? new SetAsideQueue(lane, _aside, Discards, context.Time) : lane;
         if (fleet is not null && fleet.Forwards(lane.Key)) return fleet.CreateForwarder(queue, context, seeded);
         // A node in a fleet also pushes directly, for fragments that it stored before it joined.
-        return endpoint is null ? null : LaneWriter.Create(
+        return endpoint is null ? null : LanePusher.Create(
             queue, endpoint, context, _tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded);
     }
 

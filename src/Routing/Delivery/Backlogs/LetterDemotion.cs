@@ -2,7 +2,7 @@ using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;

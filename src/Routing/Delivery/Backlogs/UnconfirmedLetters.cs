@@ -1,9 +1,9 @@
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing.Bodies;
+using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
@@ -11,7 +11,7 @@ namespace Weir.Routing.Delivery.Backlogs;
 /// <summary>Queries Loki for the lines of unconfirmed dead letters, once they can be visible there. Lines that are
 /// found count as delivered. The others stay in the letter, because Loki's settings can hide stored lines for
 /// longer.</summary>
-internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, LaneSet lanes, WriterContext context)
+internal sealed class UnconfirmedLetters(ISpool spool, Committer committer, LaneSet lanes, PushingContext context)
 {
     /// <summary>The number of dead letters that are read at once, each with its body.</summary>
     private const int PageLetters = 8;

@@ -1,17 +1,17 @@
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Tailing;
-using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>The services that all parts of the delivery path share.</summary>
 internal sealed record DeliveryContext(Committer Committer, NodeEvents Events, TimeProvider Time)
-    : WriterContext(new Supervisor("delivery", "delivery", Events, Time), Events, Time)
+    : PushingContext(new Supervisor("delivery", "delivery", Events, Time), Events, Time)
 {
     /// <summary>Lets the committer pause the sources and make the builders seal their fragments.</summary>
     public SealBarrier Barrier { get; } = new();

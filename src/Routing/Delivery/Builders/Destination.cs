@@ -8,7 +8,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Delivery.Tailing;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -36,7 +36,7 @@ internal readonly record struct BuilderKey(FragmentKey Fragments, string Source,
         number > 0 ? prefix + number.ToString(CultureInfo.InvariantCulture) : "";
 }
 
-/// <summary>The actor that turns batches of one source component, tenant and partition into fragments.</summary>
+/// <summary>The worker that turns batches of one source component, tenant and partition into fragments.</summary>
 internal sealed class LaneBuilder : ISealer, IDisposable
 {
     // The mailbox holds more messages than the destination admits batches, so that a request to seal always fits.
@@ -49,7 +49,7 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     // A source appends batches up to this size on its own thread. Larger batches are worth a second core.
     private const int AppendedBytesMax = 64 * 1024;
 
-    private readonly Actor<BuilderMessage> _actor;
+    private readonly Worker<BuilderMessage> _worker;
     private readonly Task _run;
     private readonly SealBarrier _barrier;
     private readonly ByteGate _gate;
@@ -57,8 +57,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     private readonly CancellationTokenSource _givenUp = new();
     private readonly TimeProvider _time;
     private readonly Lock _use = new();
-    private int _posting; // batches that are being posted, or are in the actor's mailbox
-    private BuilderBehavior? _resting; // the actor's behavior; null while the actor is using it
+    private int _posting; // batches that are being posted, or are in the worker's mailbox
+    private BuilderBehavior? _resting; // the worker's behavior; null while the worker is using it
     private long _usedAt;
     private bool _isRetired;
 
@@ -76,13 +76,13 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         Metadata = new SentMetadata(_time);
         _barrier = context.Barrier;
         _gate = destination.Gate;
-        _actor = new Actor<BuilderMessage>(
+        _worker = new Worker<BuilderMessage>(
             context.Supervisor.CreateChild(key.Name, "builder", $"{destination.Id} builder"),
             MailboxMax,
             () => new Turns(this, new BuilderBehavior(key, destination, context, LookAtClock)),
             RestartPolicy.Forever);
         _barrier.Add(this);
-        _run = _actor.RunAsync(_givenUp.Token);
+        _run = _worker.RunAsync(_givenUp.Token);
     }
 
     /// <summary>Tracks which metric metadata was sent recently.</summary>
@@ -92,9 +92,9 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     /// stops it.</summary>
     public bool IsRetired => Volatile.Read(ref _isRetired);
 
-    /// <summary>Appends a small batch on the caller's thread and takes ownership of it, if the actor has no other batch
+    /// <summary>Appends a small batch on the caller's thread and takes ownership of it, if the worker has no other batch
     /// to append.</summary>
-    /// <remarks>Waking the actor costs more than appending a few lines. The actor would also be scheduled behind all
+    /// <remarks>Waking the worker costs more than appending a few lines. The worker would also be scheduled behind all
     /// sources that woke at the same time, while their batches pile up.</remarks>
     /// <returns>False if the caller still owns the batch and has to post it.</returns>
     public bool TryAppend(LogBatch batch)
@@ -134,7 +134,7 @@ internal sealed class LaneBuilder : ISealer, IDisposable
             }
 
             batch.Checkpoint?.MarkSent();
-            await _actor.PostAsync(new BuilderMessage(batch, null, entered), CancellationToken.None);
+            await _worker.PostAsync(new BuilderMessage(batch, null, entered), CancellationToken.None);
             return true;
         }
         catch (Exception refusal) when (refusal is ChannelClosedException or OperationCanceledException)
@@ -158,7 +158,7 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            await _actor.PostAsync(new BuilderMessage(null, done), cancel);
+            await _worker.PostAsync(new BuilderMessage(null, done), cancel);
         }
         catch (ChannelClosedException)
         {
@@ -170,7 +170,7 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         await done.Task;
     }
 
-    /// <summary>Handles the remaining messages, seals the open fragment and stops the actor.</summary>
+    /// <summary>Handles the remaining messages, seals the open fragment and stops the worker.</summary>
     /// <param name="cancel">Abandons the data that the spool has not stored yet. The sources read it again.</param>
     public async ValueTask StopAsync(CancellationToken cancel)
     {
@@ -184,14 +184,14 @@ internal sealed class LaneBuilder : ISealer, IDisposable
             _givenUp.Cancel();
         }
 
-        _actor.Complete();
+        _worker.Complete();
         await using (cancel.UnsafeRegister(static state => ((CancellationTokenSource)state!).Cancel(), _givenUp))
         {
             await _run.ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
-        while (_actor.TryTake(out var message)) Abandon(message);
+        while (_worker.TryTake(out var message)) Abandon(message);
         _barrier.Remove(this);
     }
 
@@ -206,9 +206,9 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         FanOut.Abandon(batch);
     }
 
-    private void LookAtClock() => _actor.TryPost(default);
+    private void LookAtClock() => _worker.TryPost(default);
 
-    /// <summary>Wraps the behavior so that sources can use it directly while the actor is between two
+    /// <summary>Wraps the behavior so that sources can use it directly while the worker is between two
     /// messages.</summary>
     private sealed class Turns(LaneBuilder owner, BuilderBehavior behavior) : IBehavior<BuilderMessage>
     {

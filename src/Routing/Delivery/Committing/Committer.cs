@@ -1,6 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Fragments;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Committing;

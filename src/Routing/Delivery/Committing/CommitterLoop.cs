@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Fragments;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,7 +1,7 @@
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

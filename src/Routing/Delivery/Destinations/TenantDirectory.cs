@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Destinations;

@@ -1,4 +1,4 @@
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 
 namespace Weir.Routing.Delivery.Lanes;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Committing;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;

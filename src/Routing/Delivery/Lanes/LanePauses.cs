@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using Weir.Protocol.Checksums;
 using Weir.Routing.Delivery.Builders;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;

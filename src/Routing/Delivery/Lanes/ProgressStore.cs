@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;

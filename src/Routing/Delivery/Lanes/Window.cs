@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Delivery.Lanes;
 

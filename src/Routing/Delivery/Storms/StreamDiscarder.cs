@@ -3,8 +3,8 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Pushing.Bodies;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Storms;
@@ -22,7 +22,7 @@ internal sealed record StreamDiscardResult(IReadOnlyList<StreamAmount> Streams, 
 /// <param name="lane">The lane's id from <see cref="LanePauses.IdOf(in LaneKey)"/>.</param>
 /// <param name="timeMax">After this time, no further fragments are read.</param>
 internal sealed class StreamDiscarder(
-    string lane, StreamFilter streams, TimeSpan timeMax, ISpool spool, LaneSet lanes, WriterContext context)
+    string lane, StreamFilter streams, TimeSpan timeMax, ISpool spool, LaneSet lanes, PushingContext context)
 {
     private const int ListedMax = 1000;
     private const int ReadFragmentsMax = 256;

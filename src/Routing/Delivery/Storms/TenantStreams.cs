@@ -1,7 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Storms;

@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Delivery.Tailing;
 

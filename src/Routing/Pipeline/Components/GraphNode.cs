@@ -3,8 +3,8 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Syntax;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Pipeline.Components;
 

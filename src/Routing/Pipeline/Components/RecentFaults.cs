@@ -1,5 +1,5 @@
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Pipeline.Components;
 

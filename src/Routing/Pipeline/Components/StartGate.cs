@@ -1,5 +1,5 @@
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Sampling;
 
 namespace Weir.Routing.Pipeline.Components;

@@ -2,7 +2,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Ottl;
 using Weir.Routing.Pipeline.Telemetry;

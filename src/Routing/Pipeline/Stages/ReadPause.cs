@@ -1,6 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Pipeline.Stages;
 

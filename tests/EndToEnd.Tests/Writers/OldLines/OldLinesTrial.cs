@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Weir.EndToEnd.Tests.Support;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Delivery.Writers.Pushes;
+using Weir.Routing.Delivery.Pushing.Pushes;
 
 namespace Weir.EndToEnd.Tests.Writers.OldLines;
 

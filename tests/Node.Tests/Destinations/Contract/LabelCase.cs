@@ -5,7 +5,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 

@@ -2,9 +2,9 @@ using System.Text;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
 using Weir.Routing.Delivery.Fragments;
-using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Backends.Loki;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing.Answers;
+using Weir.Routing.Delivery.Pushing.Backends.Loki;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 

@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 using Weir.Node.Destinations;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
-using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Backends.Loki;
+using Weir.Routing.Delivery.Pushing.Answers;
+using Weir.Routing.Delivery.Pushing.Backends.Loki;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 

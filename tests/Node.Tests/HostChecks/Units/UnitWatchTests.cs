@@ -4,7 +4,7 @@ using Weir.Node.HostChecks.Model;
 using Weir.Node.HostChecks.Units;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Support;
 
 namespace Weir.Node.Tests.HostChecks.Units;

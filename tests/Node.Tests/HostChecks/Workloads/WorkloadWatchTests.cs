@@ -3,7 +3,7 @@ using Weir.Node.HostChecks.Workloads;
 using Weir.Node.Kubernetes.Events;
 using Weir.Node.Tests.Kubernetes;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Support;
 
 namespace Weir.Node.Tests.HostChecks.Workloads;

@@ -8,7 +8,7 @@ using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Pushing.Answers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 

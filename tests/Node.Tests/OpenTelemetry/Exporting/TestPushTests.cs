@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using Weir.Node.OpenTelemetry.Exporting;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Pushing.Bodies;
 
 namespace Weir.Node.Tests.OpenTelemetry.Exporting;
 

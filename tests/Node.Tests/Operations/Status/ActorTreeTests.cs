@@ -1,6 +1,6 @@
 using Weir.Node.Operations.Status;
 using Weir.Node.Terminal;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Tests.Operations.Status;
 

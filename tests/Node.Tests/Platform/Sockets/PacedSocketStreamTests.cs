@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Weir.Node.Platform.Sockets;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Platform.Sockets;

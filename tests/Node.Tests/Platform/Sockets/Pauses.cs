@@ -1,4 +1,4 @@
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Platform.Sockets;

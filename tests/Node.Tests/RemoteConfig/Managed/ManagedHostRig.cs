@@ -1,8 +1,8 @@
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Rollouts;
 using Weir.Support;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 

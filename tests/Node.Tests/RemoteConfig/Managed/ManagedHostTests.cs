@@ -2,8 +2,8 @@ using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Rollouts;
 using Weir.Support;
 
 namespace Weir.Node.Tests.RemoteConfig.Managed;

@@ -10,8 +10,8 @@ using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
-using Weir.Routing.Fleet;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Rollouts;
 using Weir.Support;
 
 namespace Weir.Node.Tests.RemoteConfig.Server;

@@ -11,7 +11,7 @@ using Weir.Node.Tests.Platform.Sockets;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Stages;
 using Weir.Support;
 

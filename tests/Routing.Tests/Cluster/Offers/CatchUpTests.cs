@@ -1,5 +1,5 @@
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Tests.Delivery.Writers;
+using Weir.Routing.Tests.Delivery.Pushing;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 

@@ -4,7 +4,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Tests.Delivery.Writers;
+using Weir.Routing.Tests.Delivery.Pushing;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 

@@ -1,6 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Pushing.Answers;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 

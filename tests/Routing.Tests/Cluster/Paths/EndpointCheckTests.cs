@@ -1,8 +1,8 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Sending;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Tests.Cluster.Paths;
@@ -65,7 +65,7 @@ public sealed class EndpointCheckTests
 
         var time = new ManualTime();
         var events = new NodeEvents(new RecordingLog(), new MetricRegistry());
-        var writer = new WriterContext(new Supervisor("writer", "writer", events, time), events, time);
+        var writer = new PushingContext(new Supervisor("writer", "writer", events, time), events, time);
         var paths = await new EndpointCheck([fleet], writer)
             .RunAsync([(DeliveryFixture.Id, DeliveryFixture.Endpoint(client) with { Tenants = tenants })], default);
         return new CheckedNode(name, name) { Writer = new KnownWriter { Address = name }, Paths = paths };

@@ -1,6 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Tests.Delivery.Writers;
+using Weir.Routing.Tests.Delivery.Pushing;
 using Weir.Routing.Tests.Pipeline;
 
 namespace Weir.Routing.Tests.Delivery.Destinations;

@@ -1,7 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Routing.Tests.Delivery.Lanes;
 

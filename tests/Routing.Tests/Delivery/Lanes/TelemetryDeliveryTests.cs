@@ -2,7 +2,7 @@ using System.Globalization;
 using Google.Protobuf;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Delivery.Pushing;
 using Weir.Support.Otlp;
 
 namespace Weir.Routing.Tests.Delivery.Lanes;

@@ -1,7 +1,7 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.LogQl;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;

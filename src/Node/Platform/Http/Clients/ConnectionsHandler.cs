@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;

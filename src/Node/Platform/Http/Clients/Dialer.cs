@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Weir.Node.Platform.Http.Certificates;
 using Weir.Node.Platform.Sockets;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Platform.Http.Clients;
 

@@ -1,7 +1,7 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Identity;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Sources.Files.Tailing;
 

@@ -1,5 +1,5 @@
 using Weir.Node.Platform.Linux;
-using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Loops;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
